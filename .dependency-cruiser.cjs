@@ -66,39 +66,29 @@ const ordersWithin = {
   state: ['certificates', 'audit', 'operations', 'store', 'yaml', 'failures', 'computer', 'basics'],
 };
 
-const nodeOrder = [
-  'simulator',
-  'alerts',
-  'maintenance',
-  'agent',
-  'supervisor',
-  'inspect',
-  'runtime/admin',
-  'runtime/faults',
-  'runtime/clients',
-  'runtime/loop',
-  'runtime/birth',
-  'runtime/state',
-  'runtime/members',
-  'runtime/events',
-  'runtime/telemetry',
-  'runtime/process',
-  'backups',
-  'hardware',
-  'recorder',
-  'peer',
-  'api',
-  'net',
-  'metrics',
-  'etcd-database',
-  'machine',
-  'storage',
-  'paxos',
-  'judgement',
-  'formats',
-  'contract',
-  'basics',
-];
+const nodeOrder = ['main', 'programs', 'services', 'server', 'monitoring', 'kv', 'storage', 'paxos', 'shared'];
+
+const nodeOrdersWithin = {
+  programs: ['simulator', 'maintenance', 'agent', 'supervisor', 'inspect'],
+  services: ['alerts', 'backups'],
+  server: [
+    'admin',
+    'clients',
+    'loop',
+    'birth',
+    'state',
+    'members',
+    'events',
+    'telemetry',
+    'process',
+    'peer',
+    'api',
+    'net',
+  ],
+  monitoring: ['hardware', 'recorder', 'metrics'],
+  shared: ['judgement', 'formats', 'contract', 'basics'],
+  'shared/contract': ['calls', 'services', 'faults', 'clients', 'cluster', 'host', 'common', 'etcd'],
+};
 
 const appOrder = [
   'shell',
@@ -121,18 +111,18 @@ module.exports = {
     forbid(
       'app-sees-only-the-contract',
       { path: '^app/' },
-      { path: '^(electron/(?!contract/)|cluster-node/(?!contract/)|test/)' },
+      { path: '^(electron/(?!contract/)|cluster-node/(?!shared/contract/)|test/)' },
       'The renderer runs in a browser sandbox.',
     ),
     forbid(
       'contract-imports-contract',
       { path: '^electron/contract/', pathNot: tests },
-      { path: '^(app|electron|test|cluster-node)/', pathNot: '^(electron|cluster-node)/contract/' },
+      { path: '^(app|electron|test|cluster-node)/', pathNot: '^(electron|cluster-node/shared)/contract/' },
       'Contracts stand below everything.',
     ),
     forbid(
       'contract-imports-schemas-only',
-      { path: '^(electron/contract|cluster-node/(judgement|formats|contract|basics))/', pathNot: tests },
+      { path: '^(electron/contract|cluster-node/shared)/', pathNot: tests },
       { dependencyTypes: ['npm', 'core'], pathNot: 'node_modules/(zod|@orpc/contract|@bufbuild/protobuf)/' },
       'A schema library and nothing else.',
     ),
@@ -151,19 +141,24 @@ module.exports = {
     forbid(
       'engine-sees-node-contract-only',
       { path: '^electron/', pathNot: [tests, '^electron/simulator/'] },
-      { path: '^cluster-node/(?!(judgement|formats|contract|basics)/)' },
-      'The node is shipped, not linked: the engine shares only its four lowest folders, which do no input or output.',
+      { path: '^cluster-node/(?!shared/)' },
+      'The node is shipped, not linked: the engine imports only its `shared` part, which does no input or output.',
     ),
     forbid(
       'simulator-sees-simulated-nodes-only',
       { path: '^electron/simulator/', pathNot: tests },
-      { path: ['^cluster-node/(?!(simulator|contract|basics)/)', '^electron/(?!(simulator|engine|contract)/)'] },
+      {
+        path: [
+          '^cluster-node/(?!(programs/simulator|shared/(contract|basics))/)',
+          '^electron/(?!(simulator|engine|contract)/)',
+        ],
+      },
       'The simulator plays drills of the engine on simulated nodes.',
     ),
     forbid(
       'simulator-is-a-program',
-      { pathNot: [tests, 'under-test', '^(electron|cluster-node)/simulator/', '^test/'] },
-      { path: '^(electron|cluster-node)/simulator/' },
+      { pathNot: [tests, 'under-test', '^(electron|cluster-node/programs)/simulator/', '^test/'] },
+      { path: '^(electron|cluster-node/programs)/simulator/' },
       'The engine starts the simulator; neither it nor the node links it.',
     ),
     forbid(
@@ -193,7 +188,7 @@ module.exports = {
     forbid(
       'core-is-pure',
       { path: '^cluster-node/paxos/', pathNot: tests },
-      { path: '.*', pathNot: '^cluster-node/(paxos|contract|basics)/' },
+      { path: '.*', pathNot: '^cluster-node/(paxos|shared/(contract|basics))/' },
       'No clock, no timer, no randomness, no Node in the core.',
     ),
     forbid(
@@ -208,7 +203,7 @@ module.exports = {
       {
         path: '.*',
         pathNot: [
-          '^cluster-node/(storage/log|contract|basics)/',
+          '^cluster-node/(storage/log|shared/(contract|basics))/',
           '^cluster-node/paxos/interface\\.ts$',
           '^(node:)?zlib$',
         ],
@@ -217,6 +212,9 @@ module.exports = {
     ),
     ...strictOrder('app-order', 'app', appOrder),
     ...strictOrder('node-order', 'cluster-node', nodeOrder),
+    ...Object.entries(nodeOrdersWithin).flatMap(([folder, order]) =>
+      strictOrder(`node-${folder}-order`, `cluster-node/${folder}`, order),
+    ),
     ...strictOrder('engine-order', 'electron/engine', engineOrder),
     ...Object.entries(ordersWithin).flatMap(([folder, order]) =>
       strictOrder(`${folder}-order`, `electron/engine/${folder}`, order),

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Action, Consequence } from '../../electron/contract/actions.ts';
 
 export interface ActionButton {

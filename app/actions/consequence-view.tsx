@@ -1,7 +1,7 @@
 /** The consequences of an action, shown in its dialog and while the operator draws a partition. */
 import { ArrowRight, CircleCheck } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Consequence } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';

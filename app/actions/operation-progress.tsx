@@ -3,7 +3,7 @@ import { Progress } from '@base-ui/react/progress';
 import { useMutation } from '@tanstack/react-query';
 import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide-react';
 import { useEffect } from 'react';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';

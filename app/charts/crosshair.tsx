@@ -3,7 +3,7 @@
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
-import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import { choiceSettings, fixedChoice, momentIn } from '../live/period-choice.ts';
 import { currentQuery, goToQuery } from '../route/router.ts';

@@ -5,8 +5,8 @@ import {
   BUSY_CPU_RATIO,
   NOTICED_COMMIT_MS,
   SLOW_SYNC_MS,
-} from '../../cluster-node/contract/conditions.ts';
-import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
+} from '../../cluster-node/shared/contract/common/conditions.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
 import { formatCompact, formatCount, formatMs } from '../words/format.ts';
 import type { ChartSpec } from './use-chart.ts';
 

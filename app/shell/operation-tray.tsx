@@ -1,7 +1,7 @@
 /** Running operations, one line each, below the screen. Finished ones are in a drawer that the sidebar opens. */
 import { X } from 'lucide-react';
 import { useState } from 'react';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import { dismissLateFailure, type LateFailure, lateFailures } from '../actions/late-failures.ts';
 import { ProgressBar, StepMark, watchedOperations } from '../actions/operation-progress.tsx';

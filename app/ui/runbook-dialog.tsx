@@ -1,6 +1,6 @@
 /** All runbooks, one at a time. Loaded when the first is opened. */
 import { useState } from 'react';
-import { type Runbook, runbookSchema, runbookTitles } from '../../cluster-node/contract/runbooks.ts';
+import { type Runbook, runbookSchema, runbookTitles } from '../../cluster-node/shared/contract/common/runbooks.ts';
 import { cn } from './class-names.ts';
 import { Dialog } from './dialog.tsx';
 import { Markdown } from './markdown.tsx';

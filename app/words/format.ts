@@ -1,6 +1,6 @@
 /** Formats numbers and times for the screen. */
 
-import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 import { timeZone } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });

@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { MORE_ON_REQUEST } from '../contract/peer.ts';
-import { entries, entry, heartbeat, HIGH, LoneCore, LOW, MID, voters } from '../simulator/under-test/lone-core.ts';
+import { MORE_ON_REQUEST } from '../shared/contract/cluster/peer.ts';
+import {
+  entries,
+  entry,
+  heartbeat,
+  HIGH,
+  LoneCore,
+  LOW,
+  MID,
+  voters,
+} from '../programs/simulator/under-test/lone-core.ts';
 
 describe('a promise', () => {
   it('waits for its record, also when the prepare is repeated', () => {

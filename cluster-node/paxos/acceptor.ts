@@ -3,9 +3,9 @@
  * accepted without a gap under the leader's ballot, because one cumulative acknowledgement is cheaper than one per
  * slot.
  */
-import { violated } from '../basics/invariant.ts';
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../shared/contract/cluster/peer.ts';
 import { AnswerSizes } from './answer-sizes.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { firstConfiguration } from '../contract/configuration.ts';
-import { exampleMember } from '../simulator/example-member.ts';
+import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
 import { AnswerSizes } from './answer-sizes.ts';
 import { Delays } from './delays.ts';
 import { Membership } from './membership.ts';

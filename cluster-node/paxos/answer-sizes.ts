@@ -4,7 +4,7 @@
  * retransmissions. So the size doubles when a member promptly requests the next part, and halves when it is late or
  * repeats a request.
  */
-import type { MemberSlot, Slot } from '../contract/ballot.ts';
+import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Peers } from './peers.ts';
 
 /** Fractions of `maxBatchBytes`. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { ballotOf } from '../contract/ballot.ts';
-import { MORE_ON_REQUEST } from '../contract/peer.ts';
-import { entries, entry, HIGH, LoneCore, LOW, MID, range, voters } from '../simulator/under-test/lone-core.ts';
+import { ballotOf } from '../shared/contract/cluster/ballot.ts';
+import { MORE_ON_REQUEST } from '../shared/contract/cluster/peer.ts';
+import { entries, entry, HIGH, LoneCore, LOW, MID, range, voters } from '../programs/simulator/under-test/lone-core.ts';
 
 const FIVE = { configuration: voters(5) };
 const candidate = (...[state, options]: ConstructorParameters<typeof LoneCore>) =>

@@ -4,8 +4,8 @@
  * acceptors, then it can send an accept request [...] where v is the value of the highest-numbered proposal among the
  * responses" (Paxos Made Simple, section 2.2), here for the whole suffix of the log at once.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import { type Entry, type FaultySlot, MORE_ON_REQUEST, type PromiseMessage } from '../contract/peer.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Entry, type FaultySlot, MORE_ON_REQUEST, type PromiseMessage } from '../shared/contract/cluster/peer.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { ReplicaLog } from './replica-log.ts';

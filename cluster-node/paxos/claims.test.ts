@@ -1,9 +1,9 @@
 /** Claims that peers make about slots: how far a node trusts them, and how far it passes them on. */
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import type { Entry } from '../contract/peer.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 const MAX_UNDECIDED_SLOTS = 10;
 

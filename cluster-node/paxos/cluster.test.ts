@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 describe('the core in a cluster', () => {
   it('elects one leader, decides what any member takes in, and delivers it in one order everywhere', () => {

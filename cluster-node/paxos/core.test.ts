@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import { firstConfiguration } from '../contract/configuration.ts';
-import type { PeerMessage } from '../contract/peer.ts';
-import { exampleMember } from '../simulator/example-member.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
 import type { CoreOptions, Effect, RecoveredState } from './interface.ts';
 

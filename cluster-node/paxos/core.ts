@@ -8,9 +8,16 @@
  * handles the consequences (a higher ballot deposes a leader, more acceptances decide slots, a change of leader sends
  * waiting requests again).
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { Configuration } from '../contract/configuration.ts';
-import type { Accept, Entry, Heartbeat, HeartbeatReply, PeerMessage, RequestId } from '../contract/peer.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../shared/contract/cluster/configuration.ts';
+import type {
+  Accept,
+  Entry,
+  Heartbeat,
+  HeartbeatReply,
+  PeerMessage,
+  RequestId,
+} from '../shared/contract/cluster/peer.ts';
 import { Acceptor } from './acceptor.ts';
 import { Delays } from './delays.ts';
 import { Election } from './election.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { HEALTHY, HIGH, LOW, MID, range } from '../simulator/under-test/lone-core.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import { HEALTHY, HIGH, LOW, MID, range } from '../programs/simulator/under-test/lone-core.ts';
 import { Election } from './election.ts';
 import { Jitter } from './jitter.ts';
 

@@ -7,8 +7,8 @@
  * scenario): any working leader shares a quorum member with this node, and that member says so. Waiting is jittered,
  * and longer after each failure, so that two proposers cannot duel forever.
  */
-import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../contract/ballot.ts';
-import type { Prepare } from '../contract/peer.ts';
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Prepare } from '../shared/contract/cluster/peer.ts';
 import type { Delays } from './delays.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Jitter } from './jitter.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import { firstConfiguration } from '../contract/configuration.ts';
-import type { Entry, PeerMessage } from '../contract/peer.ts';
-import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import type { Entry, PeerMessage } from '../shared/contract/cluster/peer.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import type { RecoveredState } from './interface.ts';
 
 function entry(slot: number, ballot: number, text: string): Entry {

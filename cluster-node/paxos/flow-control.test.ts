@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { range } from '../simulator/under-test/lone-core.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import { range } from '../programs/simulator/under-test/lone-core.ts';
 import { AnswerSizes } from './answer-sizes.ts';
 import { SendWindow } from './send-window.ts';
 

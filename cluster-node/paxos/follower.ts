@@ -1,6 +1,6 @@
 /** The leader's view of one other member: what it was sent, what it acknowledged, and when to resend. */
-import type { Slot } from '../contract/ballot.ts';
-import type { Accepted } from '../contract/peer.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Accepted } from '../shared/contract/cluster/peer.ts';
 import { type Parcel, SendWindow, type WindowLimits } from './send-window.ts';
 
 const PATIENCE_HEARTBEATS = 2;

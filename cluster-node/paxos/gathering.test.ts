@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import type { Input } from './interface.ts';
 
 function idleLeader() {

@@ -3,8 +3,8 @@
  * delay every request, so a leader that is much slower than another voter for a while hands over, and a slow node
  * waits longer before it stands for election. This affects speed only, never safety.
  */
-import type { MemberSlot } from '../contract/ballot.ts';
-import type { NodeHealth } from '../contract/peer.ts';
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
+import type { NodeHealth } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';

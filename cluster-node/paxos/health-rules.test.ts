@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { exampleMember } from '../simulator/example-member.ts';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { HEALTHY, range, voters } from '../simulator/under-test/lone-core.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import { HEALTHY, range, voters } from '../programs/simulator/under-test/lone-core.ts';
 import { HealthComparison, whyWorse } from './health-comparison.ts';
 
 const health = (syncMs: number, loopLagMs = 1) => ({ ...HEALTHY, syncMs, loopLagMs });

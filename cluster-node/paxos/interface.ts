@@ -2,12 +2,12 @@
  * What goes into the core and what comes out of it.
  *
  * `step(state, input, nowMs) → effects`: the core does no I/O and has no clock or randomness of its own. The runtime
- * (cluster-node/node.ts) and the simulator (simulator/runtime.ts) obey the same effects. An effect with `afterDurable: n`
+ * (cluster-node/main/node.ts) and the simulator (simulator/runtime.ts) obey the same effects. An effect with `afterDurable: n`
  * may only happen once every record with sequence ≤ n is on disk.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { ChangeRefusal, Configuration, ConfigurationChange } from '../contract/configuration.ts';
-import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../contract/peer.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { ChangeRefusal, Configuration, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
+import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 
 export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
 

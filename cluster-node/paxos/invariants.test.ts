@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { entry, HIGH, LoneCore, LOW, MID, OPTIONS, voters } from '../simulator/under-test/lone-core.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import { entry, HIGH, LoneCore, LOW, MID, OPTIONS, voters } from '../programs/simulator/under-test/lone-core.ts';
 import { Acceptor } from './acceptor.ts';
 
 /** A node that has decided slot 1 and accepted slot 3. Of its three records, only the promise is durable. */

@@ -2,7 +2,7 @@
  * Explains why this node lags behind the decided slots. The text is for operators only. A node that makes progress is
  * only briefly behind, so a reason is reported only after several rounds without progress.
  */
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Election } from './election.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exampleMember } from '../simulator/example-member.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
 import {
   entries,
   entry,
@@ -12,7 +12,7 @@ import {
   requestId,
   slotsOf,
   voters,
-} from '../simulator/under-test/lone-core.ts';
+} from '../programs/simulator/under-test/lone-core.ts';
 import { Follower } from './follower.ts';
 
 describe('a leader decides a slot', () => {

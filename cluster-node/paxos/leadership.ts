@@ -5,12 +5,12 @@
  * writing run in parallel; this node counts itself only for what is durable, like every other acceptor.
  */
 
-import { digestOf } from '../basics/digest.ts';
-import { violated } from '../basics/invariant.ts';
-import { NumberMap } from '../basics/number-map.ts';
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import { type Configuration, encodeConfiguration } from '../contract/configuration.ts';
-import type { Accept, Accepted, Entry } from '../contract/peer.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import { NumberMap } from '../shared/basics/number-map.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Configuration, encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
+import type { Accept, Accepted, Entry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Follower } from './follower.ts';
 import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';

@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { entries, entry, heartbeat, HIGH, LoneCore, LOW, MID, voters } from '../simulator/under-test/lone-core.ts';
+import {
+  entries,
+  entry,
+  heartbeat,
+  HIGH,
+  LoneCore,
+  LOW,
+  MID,
+  voters,
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const leading = (leaderBallot: number, decidedUpTo: number) =>
   heartbeat({ believedLeader: 2, leaderBallot, decidedUpTo });

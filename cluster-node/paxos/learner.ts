@@ -5,9 +5,9 @@
  * ballot (one value per ballot and slot); anything else is fetched, one page at a time, so that a node far behind neither
  * floods its peers nor is flooded.
  */
-import { violated } from '../basics/invariant.ts';
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { CatchUpEntries, Entry } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { CatchUpEntries, Entry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { AnswerSizes } from './answer-sizes.ts';
 import type { Input } from './interface.ts';

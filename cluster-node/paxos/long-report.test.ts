@@ -1,8 +1,8 @@
 /** Acceptors may hold a lot of accepted but undecided data: up to 64 MiB in production. */
 import { describe, expect, it } from 'vitest';
-import { MORE_ON_REQUEST, type PromiseMessage } from '../contract/peer.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { MORE_ON_REQUEST, type PromiseMessage } from '../shared/contract/cluster/peer.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 const VALUES = 90;
 const VALUE = 'x'.repeat(99);

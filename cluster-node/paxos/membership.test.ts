@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import { encodeConfiguration } from '../contract/configuration.ts';
-import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;

@@ -4,14 +4,14 @@
  * Paxos"), so each configuration is a Multi-Paxos of its own: its leader has run phase 1 with its quorums, and proposes
  * in its range only.
  */
-import { violated } from '../basics/invariant.ts';
-import type { MemberSlot } from '../contract/ballot.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
   type MemberRole,
-} from '../contract/configuration.ts';
+} from '../shared/contract/cluster/configuration.ts';
 import type { QuorumSystem } from './quorum.ts';
 import type { PaxosRules } from './rules.ts';
 

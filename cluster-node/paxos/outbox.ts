@@ -2,9 +2,9 @@
  * Collects the effects of one step, numbers the records to persist, and tracks which are durable. "Now" is the time
  * given to the step: the core has no other clock.
  */
-import { violated } from '../basics/invariant.ts';
-import type { Ballot, MemberSlot } from '../contract/ballot.ts';
-import type { PeerMessage } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import type { Ballot, MemberSlot } from '../shared/contract/cluster/ballot.ts';
+import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import type { CoreEvent, DurableRecord, Effect } from './interface.ts';
 import type { PaxosRules } from './rules.ts';
 import { VoteAudit } from './vote-audit.ts';

@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { entries, entry, HEALTHY, heartbeat, LoneCore, LOW, range, voters } from '../simulator/under-test/lone-core.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import {
+  entries,
+  entry,
+  HEALTHY,
+  heartbeat,
+  LoneCore,
+  LOW,
+  range,
+  voters,
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const members = (peers: readonly { member: number }[]) => peers.map(({ member }) => member);
 

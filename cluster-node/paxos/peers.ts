@@ -6,8 +6,8 @@
  * or earlier. This node sends them heartbeats as long as it hears theirs, so that the node that lags can catch up from
  * the other. No quorum counts them.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { Heartbeat, HeartbeatReply, NodeHealth } from '../contract/peer.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Heartbeat, HeartbeatReply, NodeHealth } from '../shared/contract/cluster/peer.ts';
 import type { Delays } from './delays.ts';
 import type { Membership } from './membership.ts';
 import type { PaxosRules } from './rules.ts';

@@ -1,7 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { ballotOf } from '../contract/ballot.ts';
-import { exampleMember } from '../simulator/example-member.ts';
-import { entry, HEALTHY, heartbeat, HIGH, LoneCore, LOW, MID, voters } from '../simulator/under-test/lone-core.ts';
+import { ballotOf } from '../shared/contract/cluster/ballot.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import {
+  entry,
+  HEALTHY,
+  heartbeat,
+  HIGH,
+  LoneCore,
+  LOW,
+  MID,
+  voters,
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const nack = (ballot: number, promised: number, configId = 1) =>
   ({ kind: 'nack', ballot, promised, configId }) as const;

@@ -5,10 +5,10 @@
  * one configuration at most: the node that leads when a stop entry is decided continues in the next configuration with
  * a ballot and a phase 1 of its own.
  */
-import { violated } from '../basics/invariant.ts';
-import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../contract/ballot.ts';
-import type { ChangeRefusal, ConfigurationChange } from '../contract/configuration.ts';
-import type { Accepted, Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
+import type { Accepted, Nack, PromiseMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
 import type { Election } from './election.ts';

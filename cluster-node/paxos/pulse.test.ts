@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { entry, LOW } from '../simulator/under-test/lone-core.ts';
+import { coreParts } from '../programs/simulator/under-test/core-parts.ts';
+import { entry, LOW } from '../programs/simulator/under-test/lone-core.ts';
 import { Delays } from './delays.ts';
 import { Pulse } from './pulse.ts';
 

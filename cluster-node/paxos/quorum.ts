@@ -3,8 +3,8 @@
  * every phase 1 quorum and every phase 2 quorum have a member in common (Howard et al., "Flexible Paxos"). Majorities
  * do for both.
  */
-import type { MemberSlot, Slot } from '../contract/ballot.ts';
-import { majorityOf, type QuorumSizes } from '../contract/configuration.ts';
+import type { MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { majorityOf, type QuorumSizes } from '../shared/contract/cluster/configuration.ts';
 
 export interface QuorumSystem {
   readonly members: readonly MemberSlot[];

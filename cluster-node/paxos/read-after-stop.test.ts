@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import { encodeConfiguration, firstConfiguration } from '../contract/configuration.ts';
-import { exampleMember } from '../simulator/example-member.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { encodeConfiguration, firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
 import type { Effect } from './interface.ts';
 import { PAXOS_RULES } from './rules.ts';

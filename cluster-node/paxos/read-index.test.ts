@@ -9,7 +9,7 @@ import {
   range,
   requestId,
   voters,
-} from '../simulator/under-test/lone-core.ts';
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const read = (node: LoneCore, sequence = 1) => node.give({ kind: 'read', request: requestId(sequence) });
 const answer = (readSlot: number | null, request = requestId(1)) =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 it('refuses a read at a follower that hears the leader but reaches nobody', () => {
   const cluster = new DiskCluster([1, 2, 3]);

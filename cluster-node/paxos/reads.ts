@@ -5,9 +5,9 @@
  * round is under way share the next one.
  */
 
-import { NumberMap } from '../basics/number-map.ts';
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../contract/peer.ts';
+import { NumberMap } from '../shared/basics/number-map.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Outbox } from './outbox.ts';
 import { patienceMs } from './patience.ts';

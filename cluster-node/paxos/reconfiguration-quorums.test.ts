@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { quorumSizesOf, votersOf } from '../contract/configuration.ts';
-import { exampleMember } from '../simulator/example-member.ts';
-import { range, voters } from '../simulator/under-test/lone-core.ts';
+import { quorumSizesOf, votersOf } from '../shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import { range, voters } from '../programs/simulator/under-test/lone-core.ts';
 import { planChange } from './reconfiguration.ts';
 
 type Configuration = ReturnType<typeof voters>;

@@ -4,9 +4,9 @@ import {
   type ConfigurationChange,
   firstConfiguration,
   votersOf,
-} from '../contract/configuration.ts';
-import { changeRefusalIn } from '../contract/earlier-releases.ts';
-import { exampleMember } from '../simulator/example-member.ts';
+} from '../shared/contract/cluster/configuration.ts';
+import { changeRefusalIn } from '../shared/contract/calls/earlier-releases.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
 import { type LeaderView, MAX_PROMOTION_LAG_SLOTS, type Plan, planChange } from './reconfiguration.ts';
 
 const THREE = firstConfiguration([1, 2, 3].map(exampleMember));

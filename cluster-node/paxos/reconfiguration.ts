@@ -4,7 +4,7 @@
  * now. The quorums of two adjacent configurations intersect, so a member of every new phase 1 quorum has what the old
  * configuration chose, and a removed member's disk may be thrown away.
  */
-import { MAX_MEMBER_SLOT, type MemberSlot, type Slot } from '../contract/ballot.ts';
+import { MAX_MEMBER_SLOT, type MemberSlot, type Slot } from '../shared/contract/cluster/ballot.ts';
 import {
   type ChangeRefusal,
   type Configuration,
@@ -13,7 +13,7 @@ import {
   type QuorumSizes,
   quorumSizesOf,
   votersOf,
-} from '../contract/configuration.ts';
+} from '../shared/contract/cluster/configuration.ts';
 
 /**
  * A learner at most this many slots behind counts as caught up: it gets them before the next configuration needs it.

@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { entries, entry, HIGH, LoneCore, LOW, MID, range, slotsOf } from '../simulator/under-test/lone-core.ts';
+import {
+  entries,
+  entry,
+  HIGH,
+  LoneCore,
+  LOW,
+  MID,
+  range,
+  slotsOf,
+} from '../programs/simulator/under-test/lone-core.ts';
 import { ReplicaLog } from './replica-log.ts';
 
 const EMPTY = { promised: HIGH, decidedUpTo: 0, accepted: [], faulty: [] };

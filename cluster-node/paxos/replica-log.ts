@@ -4,10 +4,10 @@
  * because peers that are a little behind ask for them; older ones are read from disk by the runtime.
  */
 
-import { violated } from '../basics/invariant.ts';
-import { NumberMap } from '../basics/number-map.ts';
-import type { Ballot, Slot } from '../contract/ballot.ts';
-import type { Entry, FaultySlot } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import { NumberMap } from '../shared/basics/number-map.ts';
+import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Entry, FaultySlot } from '../shared/contract/cluster/peer.ts';
 import type { RecoveredState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;

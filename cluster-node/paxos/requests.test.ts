@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { entry, HIGH, LoneCore, LOW, range, requestId, voters } from '../simulator/under-test/lone-core.ts';
+import { entry, HIGH, LoneCore, LOW, range, requestId, voters } from '../programs/simulator/under-test/lone-core.ts';
 
 const LEADING = { believedLeader: 2, leaderBallot: LOW };
 const value = Buffer.from('x');

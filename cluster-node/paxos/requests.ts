@@ -4,11 +4,11 @@
  * request once, so proposing it twice is safe and losing it is not.
  */
 
-import { digestOf } from '../basics/digest.ts';
-import { NumberMap } from '../basics/number-map.ts';
-import type { MemberSlot } from '../contract/ballot.ts';
-import { isConfigurationValue } from '../contract/configuration.ts';
-import type { Entry, Forward, ForwardRefused, RequestId } from '../contract/peer.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { NumberMap } from '../shared/basics/number-map.ts';
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
+import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
+import type { Entry, Forward, ForwardRefused, RequestId } from '../shared/contract/cluster/peer.ts';
 import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
 import type { Outbox } from './outbox.ts';
 import { patienceMs } from './patience.ts';

@@ -10,7 +10,7 @@ import {
   MID,
   range,
   voters,
-} from '../simulator/under-test/lone-core.ts';
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const LEADING = { believedLeader: 2, leaderBallot: LOW };
 

@@ -6,10 +6,10 @@
  * Elections, batching, resending and routing are not here: they are about progress alone.
  */
 
-import { digestOf } from '../basics/digest.ts';
-import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../contract/ballot.ts';
-import { type Configuration, type QuorumSizes, votersOf } from '../contract/configuration.ts';
-import type { Entry, HeartbeatReply, PeerMessage } from '../contract/peer.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Configuration, type QuorumSizes, votersOf } from '../shared/contract/cluster/configuration.ts';
+import type { Entry, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { type QuorumSystem, quorumsOf } from './quorum.ts';
 
 export interface PaxosRules {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { SendWindow } from './send-window.ts';
 
 const LIMITS = { maxBatchBytes: 64 * 1024, heartbeatMs: 50 };

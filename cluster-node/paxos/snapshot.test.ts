@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 import { PaxosCore } from './core.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
 

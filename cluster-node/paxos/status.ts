@@ -1,5 +1,5 @@
 /** The parts of the core's state from which status and samples are built. */
-import type { Ballot, Slot } from '../contract/ballot.ts';
+import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Election } from './election.ts';
 import type { CoreStatus } from './interface.ts';
 import type { Peers } from './peers.ts';

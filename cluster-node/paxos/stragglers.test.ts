@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Entry } from '../contract/peer.ts';
-import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
-import { ELECTION_TIMEOUT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { exampleMember } from '../programs/simulator/example-member.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;

@@ -3,7 +3,7 @@
  * tells it to start phase 1 at once. Clients wait for about one round trip. Nothing here touches safety: the target
  * takes an ordinary higher ballot, and if it never does, the leader goes on after one election timeout.
  */
-import type { MemberSlot } from '../contract/ballot.ts';
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Leadership } from './leadership.ts';
 import type { Outbox } from './outbox.ts';

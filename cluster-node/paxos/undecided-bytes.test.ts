@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../basics/digest.ts';
-import type { Entry } from '../contract/peer.ts';
-import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { digestOf } from '../shared/basics/digest.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
+import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ReplicaLog } from './replica-log.ts';
 
 const TEN = 'x'.repeat(10);

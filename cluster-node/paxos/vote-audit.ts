@@ -3,9 +3,9 @@
  * account and uses neither `rules.ts` nor the acceptor's counters, so a mistake there stops the node before a peer can
  * rely on it. Each check takes constant time.
  */
-import { violated } from '../basics/invariant.ts';
-import type { Ballot, Slot } from '../contract/ballot.ts';
-import type { PeerMessage } from '../contract/peer.ts';
+import { violated } from '../shared/basics/invariant.ts';
+import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from './interface.ts';
 
 export class VoteAudit {

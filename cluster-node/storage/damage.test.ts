@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { inspectData, ownerOf } from '../inspect/inspect.ts';
+import { inspectData, ownerOf } from '../programs/inspect/inspect.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { randomFrom } from './log/log-under-test.ts';
 import { accepted, endOfLog, entry, offsetsOf, open, openSmall, readAll, segmentPaths } from './storage-under-test.ts';

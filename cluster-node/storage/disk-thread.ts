@@ -8,7 +8,7 @@
  * bundle.
  */
 import { Worker } from 'node:worker_threads';
-import { violated } from '../basics/invariant.ts';
+import { violated } from '../shared/basics/invariant.ts';
 
 /** Int32 cells of the shared control block. The write's duration follows them as a float64. */
 const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, told: 6 } as const;

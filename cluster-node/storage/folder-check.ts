@@ -6,7 +6,7 @@ import { accessSync, constants, lstatSync, readdirSync, type Stats, statSync } f
 import { basename, join } from 'node:path';
 import { DataMismatchError, isReadOnly } from './errors.ts';
 import { LOG_FOLDER, MARK_FILE, segmentOf } from './log/commands.ts';
-import { KNOWN_DISKS_FILE } from '../contract/host-layout.ts';
+import { KNOWN_DISKS_FILE } from '../shared/contract/host/host-layout.ts';
 import {
   CHECKSUMS_FILE,
   DIFFERING_FILE,
@@ -16,7 +16,7 @@ import {
   QUARANTINE_FILE,
   WATCHED_PORTS_FILE,
 } from './notes.ts';
-import { isDenied, systemErrorOf } from '../contract/system-error.ts';
+import { isDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
 
 const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { flip } from '../../test/fixtures/data-folder.ts';
-import { encodeConfiguration, firstConfiguration } from '../contract/configuration.ts';
-import { digestOf } from '../basics/digest.ts';
+import { encodeConfiguration, firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import { digestOf } from '../shared/basics/digest.ts';
 import { accepted, offsetsOf, open, segmentPaths } from './storage-under-test.ts';
 
 let root: string;

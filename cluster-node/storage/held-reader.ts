@@ -3,9 +3,9 @@
  * values only when they are small, so a window always costs a bounded number of small reads. It is separate from the
  * reader that serves peers.
  */
-import type { Ballot, Slot } from '../contract/ballot.ts';
-import { type HeldSlot, kindOfValue } from '../contract/held-slots.ts';
-import type { Entry, FaultySlot } from '../contract/peer.ts';
+import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type HeldSlot, kindOfValue } from '../shared/contract/cluster/held-slots.ts';
+import type { Entry, FaultySlot } from '../shared/contract/cluster/peer.ts';
 import type { EntryIndex, EntryLocation } from './log/entry-index.ts';
 import { frameOf, isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
 import { entryAt } from './log/scan.ts';

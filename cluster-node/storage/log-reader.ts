@@ -1,7 +1,7 @@
 /** Reads decided entries back from the log, for peers that fell far behind and for the replay at start. */
 import { join } from 'node:path';
-import type { Slot } from '../contract/ballot.ts';
-import type { Entry } from '../contract/peer.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
 import { EntryDamagedError, LogTrimmedError } from './errors.ts';
 import { segmentFile } from './log/commands.ts';
 import type { EntryIndex } from './log/entry-index.ts';

@@ -1,7 +1,7 @@
 /** Reads the log's files at a start, and prepares them for writing. */
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, WHEN_REPLACED } from './errors.ts';
 import { readInto, removeDurably, syncFolder, writeFully } from './files.ts';
 import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts';

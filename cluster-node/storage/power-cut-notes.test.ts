@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { record } from '../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { SUPERSEDED_FILE } from '../contract/salvage.ts';
+import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';
 import { noteSuperseded, refuseSuperseded, SupersededError } from './superseded.ts';

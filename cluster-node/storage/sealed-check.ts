@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { isMissing, isOutOfDescriptors, LogClosedError } from './errors.ts';
 import { readFully } from './files.ts';
 import { segmentFile } from './log/commands.ts';

@@ -3,7 +3,7 @@
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { readFully } from './files.ts';
 import { segmentFile } from './log/commands.ts';
 import type { EntryLocation } from './log/entry-index.ts';

@@ -10,8 +10,12 @@
 import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import type { Slot } from '../contract/ballot.ts';
-import { SNAPSHOT_FILE_FORMAT, SNAPSHOT_MAGIC, SNAPSHOT_PREAMBLE_BYTES } from '../contract/snapshot-preamble.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import {
+  SNAPSHOT_FILE_FORMAT,
+  SNAPSHOT_MAGIC,
+  SNAPSHOT_PREAMBLE_BYTES,
+} from '../shared/contract/cluster/snapshot-preamble.ts';
 import { DataDamagedError, SnapshotDigestError } from './errors.ts';
 import { readFully } from './files.ts';
 import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';

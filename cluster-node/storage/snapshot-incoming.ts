@@ -1,6 +1,6 @@
 /** A snapshot on its way from a peer, in a file that outlives a restart, so that the fetch resumes where it stopped. */
 import { type FileHandle, open, rm } from 'node:fs/promises';
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
 import { renameDurably, writeFully } from './files.ts';
 import { type BuildFromSnapshot, type BuiltSnapshot, buildFromSnapshotFile } from './snapshot-file.ts';

@@ -11,7 +11,7 @@
 import { mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Slot } from '../contract/ballot.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, SnapshotFailedError } from './errors.ts';
 import { readFully, renameDurably, syncFolder, writeFully } from './files.ts';
 import {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import type { Entry } from '../contract/peer.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from '../paxos/interface.ts';
 import { segmentOf } from './log/commands.ts';
 import { openStorage, type Storage, type StorageOptions } from './storage.ts';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Entry } from '../contract/peer.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
 import { DataDamagedError, LogClosedError } from './errors.ts';
 import { productSizes } from './sizes.ts';
 import { accepted, entry, open, readAll, segmentPaths } from './storage-under-test.ts';

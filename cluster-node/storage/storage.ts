@@ -12,8 +12,8 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Slot } from '../contract/ballot.ts';
-import type { Entry } from '../contract/peer.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
 import type { RecoveredState } from '../paxos/interface.ts';
 import { checkBirth, readBirth, writeBirth } from './birth.ts';
 import { DataFiles } from './data-files.ts';

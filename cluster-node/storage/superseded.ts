@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseGenerationId, supersedes } from '../contract/generation.ts';
-import { SUPERSEDED_FILE } from '../contract/salvage.ts';
+import { parseGenerationId, supersedes } from '../shared/contract/cluster/generation.ts';
+import { SUPERSEDED_FILE } from '../shared/contract/cluster/salvage.ts';
 import { writeFileDurably } from './files.ts';
 
 export class SupersededError extends Error {

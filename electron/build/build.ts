@@ -84,7 +84,7 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
 
 /** Node's globals `Buffer` and `performance` are getters, and a node would call them several times for each put. */
 const nodeProgram: BuildOptions = {
-  ...cjs('cluster-node/cli.ts', 'dist/node/synod-node.cjs'),
+  ...cjs('cluster-node/main/cli.ts', 'dist/node/synod-node.cjs'),
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
   // The loader runs it as a script, which has only `require`.
   supported: { 'dynamic-import': false },

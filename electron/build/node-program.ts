@@ -5,7 +5,7 @@ import { type BuildOptions, build } from 'esbuild';
 const ESCAPED_END = '*@/';
 
 const LOADER = `
-import { compileProgram } from './cluster-node/runtime/process/compiled-code.ts';
+import { compileProgram } from './cluster-node/server/process/compiled-code.ts';
 const text = String(program).slice('() => {/*'.length, -'*/}'.length).replaceAll('${ESCAPED_END}', '*/');
 const source = '(function (exports, require, module, __filename, __dirname) {' + text + '})';
 compileProgram(source, process.argv.slice(2), __filename).runInThisContext()(...moduleScope);

@@ -1,7 +1,7 @@
 /** The options that describe a cluster and its settings. For one that exists, they must describe it as it is. */
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError, Option } from 'commander';
-import { listed } from '../../cluster-node/contract/wording.ts';
+import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterRequest } from '../contract/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';

@@ -1,8 +1,8 @@
 /** The options of a restore to a moment, and the replay that makes a backup of it. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { readBackupName } from '../../cluster-node/contract/backups.ts';
-import type { RestoreTarget } from '../../cluster-node/contract/replay.ts';
+import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
+import type { RestoreTarget } from '../../cluster-node/shared/contract/services/replay.ts';
 import { nameSchema } from '../contract/model.ts';
 import { type ReplayedBackup, type ReplayProgress, type ReplayRequest, replayedIn } from '../contract/restore.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';

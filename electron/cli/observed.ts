@@ -1,6 +1,6 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
-import { Patience } from '../../cluster-node/basics/patience.ts';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { Patience } from '../../cluster-node/shared/basics/patience.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';

@@ -1,7 +1,7 @@
 /** `backup verify` of a cluster or a destination. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { readBackupName } from '../../cluster-node/contract/backups.ts';
+import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
 import { isLocalPath } from '../contract/local-paths.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
 import { utcTime } from '../engine/state/failures/pure/wording.ts';

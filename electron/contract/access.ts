@@ -1,6 +1,6 @@
 /** Who may use a cluster: its certificates, users and roles, and whether authentication is on. */
 import * as z from 'zod';
-import { clientSchema } from '../../cluster-node/contract/client-calls.ts';
+import { clientSchema } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { call } from './call.ts';
 import { changeSchema, keySchema, prefixSchema, readingSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';

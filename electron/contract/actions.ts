@@ -1,8 +1,13 @@
 /** Actions on a cluster: their input, their names on the screen and the consequences computed before they run. */
 import * as z from 'zod';
-import { faultSchemas, linkSchema, linksSchema, settingSchema } from '../../cluster-node/contract/fault.ts';
-import { faultKinds, faultTtl } from '../../cluster-node/contract/fault-kinds.ts';
-import { clientsSchema, layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
+import {
+  faultSchemas,
+  linkSchema,
+  linksSchema,
+  settingSchema,
+} from '../../cluster-node/shared/contract/faults/fault.ts';
+import { faultKinds, faultTtl } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { clientsSchema, layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { call } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';

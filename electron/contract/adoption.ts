@@ -1,6 +1,6 @@
 /** Taking a cluster over from another console, by the record that its hosts keep. */
 import * as z from 'zod';
-import { isMajority } from '../../cluster-node/contract/configuration.ts';
+import { isMajority } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   clusterIdSchema,
   failureSchema,

@@ -1,8 +1,8 @@
 /** A cluster's alerts as console and command line show them. This holds no secret. */
 import * as z from 'zod';
-import type { WebhookFormat } from '../../cluster-node/contract/alert-settings.ts';
-import { deliveryCauseSchema, firingAlertSchema } from '../../cluster-node/contract/alerts.ts';
-import { proxySchema } from '../../cluster-node/contract/outbound.ts';
+import type { WebhookFormat } from '../../cluster-node/shared/contract/services/alert-settings.ts';
+import { deliveryCauseSchema, firingAlertSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { proxySchema } from '../../cluster-node/shared/contract/services/outbound.ts';
 
 export const receiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
 

@@ -5,10 +5,10 @@ import {
   mailAddressSchema,
   receiverNameSchema,
   webhookFormats,
-} from '../../cluster-node/contract/alert-settings.ts';
-import { alertAfterBounds, alertTestSchema } from '../../cluster-node/contract/alerts.ts';
-import { authoritiesSchema } from '../../cluster-node/contract/authorities.ts';
-import { hostAddressSchema, within } from '../../cluster-node/contract/node-config.ts';
+} from '../../cluster-node/shared/contract/services/alert-settings.ts';
+import { alertAfterBounds, alertTestSchema } from '../../cluster-node/shared/contract/services/alerts.ts';
+import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
+import { hostAddressSchema, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import { call } from './call.ts';
 import { mailAddressesIn } from './mail-addresses.ts';
 import { clusterIdSchema, hostIdSchema } from './model.ts';

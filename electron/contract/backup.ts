@@ -1,6 +1,6 @@
 /** Backups of clusters. They are verified and restored as files on the engine's computer. */
 import * as z from 'zod';
-import { recipientsSchema } from '../../cluster-node/contract/backups.ts';
+import { recipientsSchema } from '../../cluster-node/shared/contract/services/backups.ts';
 import { call } from './call.ts';
 import { clusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';

@@ -3,7 +3,7 @@
  * the reader limits its size and validates all of it.
  */
 import * as z from 'zod';
-import { formatBytes } from '../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import { call } from './call.ts';
 import { explanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';

@@ -3,7 +3,7 @@
  * nodes show to clients. A client CA is only trusted, and only for clients.
  */
 import * as z from 'zod';
-import { revokedSchema } from '../../cluster-node/contract/trust.ts';
+import { revokedSchema } from '../../cluster-node/shared/contract/cluster/trust.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';

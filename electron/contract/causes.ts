@@ -1,9 +1,13 @@
 /** Why a cluster behaved as it did in a period. All times are on the engine's clock. */
 import * as z from 'zod';
-import { alarmSchema } from '../../cluster-node/contract/alarms.ts';
-import { probedPathSchema } from '../../cluster-node/contract/probes.ts';
-import { recordedEventSchema, recordedSampleSchema, runEndSchema } from '../../cluster-node/contract/recording.ts';
-import { trafficSchema } from '../../cluster-node/contract/traffic.ts';
+import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
+import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
+import {
+  recordedEventSchema,
+  recordedSampleSchema,
+  runEndSchema,
+} from '../../cluster-node/shared/contract/calls/recording.ts';
+import { trafficSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { call } from './call.ts';
 import { faultPeriodSchema } from './history.ts';

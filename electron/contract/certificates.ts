@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Remedy } from './remedies.ts';
 
-export { RENEW_CERTIFICATES_BEFORE_MS } from '../../cluster-node/contract/conditions.ts';
+export { RENEW_CERTIFICATES_BEFORE_MS } from '../../cluster-node/shared/contract/common/conditions.ts';
 
 export const clusterKeysViewSchema = z.object({
   /** `onlyHere`: it was never exported or imported. `missing`: the newest authority's key is not here. */

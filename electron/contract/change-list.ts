@@ -1,13 +1,13 @@
 /** Who changed which keys, and when: the history by revision, as far as it is not compacted. */
 import * as z from 'zod';
-import { inspections } from '../../cluster-node/contract/inspection.ts';
+import { inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   bucketSchema,
   changeFilterSchema,
   type ListedChange,
   listedChangeSchema,
-} from '../../cluster-node/contract/key-changes.ts';
-import { authorName, type Stamp } from '../../cluster-node/contract/stamp.ts';
+} from '../../cluster-node/shared/contract/clients/key-changes.ts';
+import { authorName, type Stamp } from '../../cluster-node/shared/contract/clients/stamp.ts';
 import { call } from './call.ts';
 import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
 

@@ -7,9 +7,14 @@ import {
   outcomeNames,
   refusalNames,
   type Usage,
-} from '../../cluster-node/contract/client-calls.ts';
-import { type NotedRequest, type PrefixSizes, ranked, rankings } from '../../cluster-node/contract/traffic.ts';
-import { formatBytes, formatDuration } from '../../cluster-node/contract/wording.ts';
+} from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  type NotedRequest,
+  type PrefixSizes,
+  ranked,
+  rankings,
+} from '../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { TrafficReport } from './clients.ts';
 
 export type Ranking = keyof typeof rankings;

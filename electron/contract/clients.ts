@@ -1,6 +1,6 @@
 /** Who calls a cluster, and for which keys. Times are on the engine's clock. */
 import * as z from 'zod';
-import { prefixSizesSchema, trafficListsSchema } from '../../cluster-node/contract/traffic.ts';
+import { prefixSizesSchema, trafficListsSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, nodeIdSchema } from './model.ts';
 

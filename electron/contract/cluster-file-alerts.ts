@@ -1,7 +1,11 @@
 /** The section `alerts` of a cluster file. Silences are not in it, because they end by themselves. */
 import * as z from 'zod';
-import { MOST_RECEIVERS, receiverNameSchema, webhookFormats } from '../../cluster-node/contract/alert-settings.ts';
-import { alertAfterBounds } from '../../cluster-node/contract/alerts.ts';
+import {
+  MOST_RECEIVERS,
+  receiverNameSchema,
+  webhookFormats,
+} from '../../cluster-node/shared/contract/services/alert-settings.ts';
+import { alertAfterBounds } from '../../cluster-node/shared/contract/services/alerts.ts';
 import { receiverKinds } from './alert-view.ts';
 import {
   consoleUrlSchema,

@@ -3,19 +3,19 @@
  * One schema checks the file, guides its reader, and gives the JSON schema for editors.
  */
 import * as z from 'zod';
-import { authoritiesSchema } from '../../cluster-node/contract/authorities.ts';
+import { authoritiesSchema } from '../../cluster-node/shared/contract/cluster/authorities.ts';
 import {
   folderStoreSchema,
   type Keep,
   recipientsSchema,
   s3StoreSchema,
   SSE_ALGORITHMS,
-} from '../../cluster-node/contract/backups.ts';
+} from '../../cluster-node/shared/contract/services/backups.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
   timeoutBounds,
-} from '../../cluster-node/contract/node-config.ts';
+} from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import { givenAddressSchema } from './address.ts';
 import { CLIENT_CAS_AT_MOST } from './cas.ts';
 import { alertEntries } from './cluster-file-alerts.ts';

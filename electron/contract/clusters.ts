@@ -1,8 +1,8 @@
 /** Calls that plan, create, change and share clusters. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
-import { timeoutBounds, within } from '../../cluster-node/contract/node-config.ts';
+import { clusterSettingsSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { timeoutBounds, within } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import {
   adoptionRequestSchema,
   adoptionSchema,

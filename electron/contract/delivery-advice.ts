@@ -1,5 +1,5 @@
 /** What to do about each cause of a message that was not delivered. The command line adds its options. */
-import type { DeliveryCause } from '../../cluster-node/contract/alerts.ts';
+import type { DeliveryCause } from '../../cluster-node/shared/contract/services/alerts.ts';
 
 const again = (how: string) => `Remove the receiver, and add it again with ${how}.`;
 const CHECK = 'Check the receiver and the way to it, then test it.';

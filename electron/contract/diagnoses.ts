@@ -1,6 +1,6 @@
 /** What is wrong with a cluster now, where, and what to do about it. */
 import * as z from 'zod';
-import { diagnosisKinds } from '../../cluster-node/contract/conditions.ts';
+import { diagnosisKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({

@@ -1,5 +1,5 @@
 /** Every kind of failure. Code decides by the kind, and scripts read it in `--json`, so a released name stays. */
-import type { CallError } from '../../cluster-node/contract/admin.ts';
+import type { CallError } from '../../cluster-node/shared/contract/calls/admin.ts';
 
 /** Grouped by area. A new kind is added to the line of its area. */
 interface KindsByArea {

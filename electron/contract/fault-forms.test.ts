@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultSettings, faultTtl, type SettingName } from '../../cluster-node/contract/fault-kinds.ts';
+import { faultSettings, faultTtl, type SettingName } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from './actions.ts';
 import { faultFields, readSetting } from './fault-forms.ts';
 

@@ -1,12 +1,12 @@
 /** Reads a fault's settings as people type them into the console's forms and the command line's options. */
-import type { FaultSetting } from '../../cluster-node/contract/fault-description.ts';
+import type { FaultSetting } from '../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   describeFault,
   type FaultKindName,
   faultSettings,
   type SettingName,
-} from '../../cluster-node/contract/fault-kinds.ts';
-import { clientsSchema } from '../../cluster-node/contract/fault-traffic.ts';
+} from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { clientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { readBandwidth, readDuration, readPercent, readSize, type Unreadable } from './quantities.ts';
 
 /** `worth`: of one bare unit, in the unit of the field. */

@@ -1,12 +1,12 @@
 /** Health of a host and its disks. Every level comes with its reasons, and everything unknown is listed. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { type Card, devicesSchema, formatSpeed } from '../../cluster-node/contract/devices.ts';
-import { driveHealthSchema, hardwareSchema } from '../../cluster-node/contract/hardware.ts';
-import { type Neighbour, neighbourSchema } from '../../cluster-node/contract/recording.ts';
-import { diskSampleSchema } from '../../cluster-node/contract/sample.ts';
-import { hostReportSchema } from '../../cluster-node/contract/host-report.ts';
-import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
+import { type Card, devicesSchema, formatSpeed } from '../../cluster-node/shared/contract/host/devices.ts';
+import { driveHealthSchema, hardwareSchema } from '../../cluster-node/shared/contract/host/hardware.ts';
+import { type Neighbour, neighbourSchema } from '../../cluster-node/shared/contract/calls/recording.ts';
+import { diskSampleSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
+import { hostReportSchema } from '../../cluster-node/shared/contract/host/host-report.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { healthSchema } from './diagnoses.ts';

@@ -1,5 +1,5 @@
 /** What the console and the command line share when they import hosts, from the SSH configuration or an inventory. */
-import { listed } from '../../cluster-node/contract/wording.ts';
+import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { InventoryHost } from './inventory.ts';
 import { labelOf } from './labels.ts';
 import { type ConfiguredHost, hostNameFrom } from './login.ts';

@@ -1,7 +1,7 @@
 /** The addresses of a host's nodes, where they differ from its address for SSH. A plain host has none of them. */
 import * as z from 'zod';
-import { isWildcard, type NodeAddresses } from '../../cluster-node/contract/node-addresses.ts';
-import { hostAddressSchema as nodeAddressSchema } from '../../cluster-node/contract/node-config.ts';
+import { isWildcard, type NodeAddresses } from '../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { hostAddressSchema as nodeAddressSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 
 export const hostNetworkSchema = z.object({

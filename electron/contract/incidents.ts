@@ -1,7 +1,7 @@
 /** Incidents that the engine keeps, notes on moments, and everything that happened in a period. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { incidentKinds } from '../../cluster-node/contract/conditions.ts';
+import { incidentKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { auditEntrySchema } from './audit.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';

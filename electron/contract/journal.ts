@@ -1,7 +1,7 @@
 /** Logs of nodes and hosts, merged by the engine's clock. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { logEntrySchema, MAX_PAGE_LINES } from '../../cluster-node/contract/log-page.ts';
+import { logEntrySchema, MAX_PAGE_LINES } from '../../cluster-node/shared/contract/calls/log-page.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 

@@ -1,6 +1,6 @@
 /** The calls behind export and import of keys. They carry pages; key-transfer.ts makes and reads the file. */
 import * as z from 'zod';
-import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
+import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { cursorSchema } from './key-search.ts';
 import { changeSchema, prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';

@@ -1,6 +1,6 @@
 /** The versions of a key, as far as the history is not compacted. */
 import * as z from 'zod';
-import { keyVersionSchema } from '../../cluster-node/contract/inspection.ts';
+import { keyVersionSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { changeSchema, keyChangedSchema, keySchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
 

@@ -1,6 +1,6 @@
 /** Questions for which a node goes through all keys of a prefix. */
 import * as z from 'zod';
-import { SHOWN_BYTES } from '../../cluster-node/contract/inspection.ts';
+import { SHOWN_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { keyBytes } from './key-text.ts';
 import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';

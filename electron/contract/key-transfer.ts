@@ -3,9 +3,9 @@
  * A key is in the form of `keyText`. A value is in `value` if it is text, and in `base64` otherwise.
  */
 import * as z from 'zod';
-import { MOST_REQUEST_BYTES } from '../../cluster-node/contract/cluster-settings.ts';
-import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
-import { formatBytes, formatTimeLeft } from '../../cluster-node/contract/wording.ts';
+import { MOST_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatBytes, formatTimeLeft } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Comparison,
   type ExportPage,

@@ -1,6 +1,6 @@
 /** Takes changes of keys back, by new writes. The calls, their steps and their words, for console and command line alike. */
 import * as z from 'zod';
-import { inspections, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
+import { inspections, MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   changeFilterSchema,
   type Fate,
@@ -9,8 +9,8 @@ import {
   type UndoTallies,
   undoTalliesSchema,
   writtenFates,
-} from '../../cluster-node/contract/key-changes.ts';
-import { spansSchema } from '../../cluster-node/contract/revision-spans.ts';
+} from '../../cluster-node/shared/contract/clients/key-changes.ts';
+import { spansSchema } from '../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { call } from './call.ts';
 import { keyCount } from './change-list.ts';
 import { changeSchema, prefixSchema, revisionSchema } from './kv.ts';

@@ -1,6 +1,6 @@
 /** Reading a cluster's keys, and changing them only if they are still as the operator saw them. */
 import * as z from 'zod';
-import { leaseIdSchema } from '../../cluster-node/contract/inspection.ts';
+import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { keyBytes } from './key-text.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';

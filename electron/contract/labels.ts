@@ -1,6 +1,6 @@
 /** Labels of hosts, such as `rack=r1`. Each names something that the hosts with it can lose together. */
 import * as z from 'zod';
-import { labelValueSchema } from '../../cluster-node/contract/cluster-settings.ts';
+import { labelValueSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
 export const MOST_LABELS = 8;
 

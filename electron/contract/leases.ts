@@ -1,6 +1,11 @@
 /** Leases, and the locks and elections that are built on them. Keys, names and values are in the form of `keyText`. */
 import * as z from 'zod';
-import { leaseIdSchema, leaseSchema, lockSchema, SHOWN_PLACES } from '../../cluster-node/contract/inspection.ts';
+import {
+  leaseIdSchema,
+  leaseSchema,
+  lockSchema,
+  SHOWN_PLACES,
+} from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { searchTextSchema } from './key-search.ts';
 import { changeSchema, keyChangedSchema, readingSchema, readSchema } from './kv.ts';

@@ -1,6 +1,10 @@
 /** Maintenance and reboots of hosts. A cluster's view says who is in maintenance. */
 import * as z from 'zod';
-import { DEFAULT_TURN_MS, turnBounds, turnWaitBounds } from '../../cluster-node/contract/maintenance.ts';
+import {
+  DEFAULT_TURN_MS,
+  turnBounds,
+  turnWaitBounds,
+} from '../../cluster-node/shared/contract/services/maintenance.ts';
 import { call } from './call.ts';
 import { hostIdSchema, operationIdSchema } from './model.ts';
 

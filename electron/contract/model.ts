@@ -3,11 +3,15 @@
  * observed, or too long ago.
  */
 import * as z from 'zod';
-import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
-import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
-import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
-import { layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
-import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
+import { clientsViewSchema } from '../../cluster-node/shared/contract/clients/client-service.ts';
+import { exitReasonSchema } from '../../cluster-node/shared/contract/common/exit-codes.ts';
+import { faultKindSchema, linkSchema } from '../../cluster-node/shared/contract/faults/fault.ts';
+import { layerSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import {
+  hostSampleSchema,
+  nodeSampleSchema,
+  serviceStateSchema,
+} from '../../cluster-node/shared/contract/calls/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
@@ -21,9 +25,9 @@ import { backupsViewSchema } from './scheduled-backups.ts';
 import { configuredSchema } from './settings.ts';
 import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
 
-export { formatBallot } from '../../cluster-node/contract/ballot.ts';
-export type { Link } from '../../cluster-node/contract/fault.ts';
-export type { NodeSample } from '../../cluster-node/contract/sample.ts';
+export { formatBallot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+export type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
+export type { NodeSample } from '../../cluster-node/shared/contract/calls/sample.ts';
 
 export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host id is "h-" and 8 letters or digits');
 export const clusterIdSchema = z.string().regex(/^c-[a-z0-9]{8}$/, 'a cluster id is "c-" and 8 letters or digits');

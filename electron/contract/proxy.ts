@@ -1,6 +1,6 @@
 /** The proxy through which a cluster's nodes reach receivers of alerts and S3, as people give it. */
 import * as z from 'zod';
-import type { ProxySettings } from '../../cluster-node/contract/outbound.ts';
+import type { ProxySettings } from '../../cluster-node/shared/contract/services/outbound.ts';
 
 const PROXY_FORM = 'give the proxy as http://HOST:PORT or https://HOST:PORT';
 export const EXCEPTION_FORMS = 'domains, addresses or networks, such as example.org, 10.0.0.0/8';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatBytes, formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { readDuration, readPercent, readSize } from './quantities.ts';
 
 it.each([

@@ -1,5 +1,5 @@
 /** Reads the durations, sizes and percentages that people type: on the command line, in drill files and in the console. */
-import { formatBytes, formatDuration } from '../../cluster-node/contract/wording.ts';
+import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 
 /** Why a text has no value. `message` names the cause, as a sentence without its full stop. */
 export interface Unreadable {

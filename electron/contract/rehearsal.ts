@@ -1,6 +1,6 @@
 /** A restore rehearsal: the latest recovery point is restored on the engine's computer, and then discarded. */
 import * as z from 'zod';
-import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 
 export const rehearsalSchema = z.object({
   clusterId: z.string(),

@@ -3,7 +3,7 @@
  * command line turns each remedy into a command, and the window says where to find it.
  */
 import * as z from 'zod';
-import { runbookSchema } from '../../cluster-node/contract/runbooks.ts';
+import { runbookSchema } from '../../cluster-node/shared/contract/common/runbooks.ts';
 import { reseedCommandSchema } from './reseed-command.ts';
 
 /** A name is missing if the operator chooses it, or if the engine does not know it at that point. */

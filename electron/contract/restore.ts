@@ -1,7 +1,7 @@
 /** Restoring in place: a cluster keeps its name, nodes and certificates, and gets other data. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { restoreTargetSchema } from '../../cluster-node/contract/replay.ts';
+import { restoreTargetSchema } from '../../cluster-node/shared/contract/services/replay.ts';
 import {
   type BackupContent,
   backupContentSchema,

@@ -14,10 +14,10 @@ import {
   keepSchema,
   locationOf,
   s3StoreSchema,
-} from '../../cluster-node/contract/backups.ts';
-import type { ClusterSettings } from '../../cluster-node/contract/cluster-settings.ts';
-import { type Gap, restorableSchema } from '../../cluster-node/contract/periods.ts';
-import { formatDuration, listed, roughly } from '../../cluster-node/contract/wording.ts';
+} from '../../cluster-node/shared/contract/services/backups.ts';
+import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { type Gap, restorableSchema } from '../../cluster-node/shared/contract/services/periods.ts';
+import { formatDuration, listed, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
 const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });

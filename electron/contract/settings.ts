@@ -9,10 +9,13 @@ import {
   DEFAULT_WATCH_PROGRESS_MS,
   listenAddresses,
   MOST_TLS_SANS,
-} from '../../cluster-node/contract/cluster-settings.ts';
+} from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { readDuration, readSize, type Unreadable } from './quantities.ts';
 
-export { type ClusterSettings, newClusterSettings } from '../../cluster-node/contract/cluster-settings.ts';
+export {
+  type ClusterSettings,
+  newClusterSettings,
+} from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
 const { shape } = clusterSettingsSchema;
 

@@ -5,7 +5,7 @@ import {
   heldSlotSchema,
   heldValueSchema,
   slotWindowSchema,
-} from '../../cluster-node/contract/held-slots.ts';
+} from '../../cluster-node/shared/contract/cluster/held-slots.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 

@@ -1,5 +1,5 @@
 /** Tables as data, and those that window and terminal share. The window may draw a cell in its own way. */
-import { formatBytes } from '../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from './access.ts';
 import { certificateName, certificateStates } from './access-words.ts';
 import type { Adoption } from './adoption.ts';

@@ -1,5 +1,5 @@
 /** Finds the nodes that a fault is aimed at, by role, label or name, for the console, the command line and drills. */
-import { majorityOf } from '../../cluster-node/contract/configuration.ts';
+import { majorityOf } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import { groupedBy, labelKeysOf, labelOf } from './labels.ts';
 import type { ClusterView, NodeView } from './model.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../cluster-node/basics/random.ts';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { Random } from '../../cluster-node/shared/basics/random.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { formatTime, readEnd, readTime } from './times.ts';
 
 /** A Saturday, 14:05 in Berlin. */

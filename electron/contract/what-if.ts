@@ -1,7 +1,7 @@
 /** The drill that imitates an incident, and what the simulator predicts for a drill with other settings and layouts. */
 import * as z from 'zod';
-import { timeoutBounds } from '../../cluster-node/contract/node-config.ts';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { timeoutBounds } from '../../cluster-node/shared/contract/cluster/node-config.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { call } from './call.ts';
 import { explainQuestionSchema } from './causes.ts';
 import { givenDrillSchema, MAX_SIMULATED_NODES } from './drills.ts';

@@ -1,9 +1,9 @@
 /** A simulated cluster with the size, timeouts and speed of a real one. */
-import { ballotMemberSlot } from '../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../cluster-node/contract/configuration.ts';
-import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
-import { SimulatedNode } from '../../cluster-node/simulator/node.ts';
-import { World } from '../../cluster-node/simulator/world.ts';
+import { ballotMemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
+import { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
+import { World } from '../../cluster-node/programs/simulator/world.ts';
 import type { Labels } from '../contract/labels.ts';
 import type { DrilledCluster } from '../engine/drills/file/moves.ts';
 import type { ClusterModel } from '../engine/drills/library/simulator.ts';

@@ -1,8 +1,8 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import { endsProcess, faultName } from '../../cluster-node/contract/fault.ts';
-import { canActIn, describeFault } from '../../cluster-node/contract/fault-kinds.ts';
-import type { SimulatedNode } from '../../cluster-node/simulator/node.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import { endsProcess, faultName } from '../../cluster-node/shared/contract/faults/fault.ts';
+import { canActIn, describeFault } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import type { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
 import type { Action } from '../contract/actions.ts';
 import type { DrillOutcome } from '../contract/drills.ts';
 import { type Cluster, STEP_MS } from './cluster.ts';

@@ -3,8 +3,8 @@
  * (electron/engine/drills/checker): each key is a register, and every write writes another value. The outcome of a request
  * whose node died, whose client gave up or that is still in progress is unknown.
  */
-import { Violation } from '../../cluster-node/simulator/violation.ts';
-import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
+import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import type { Operation } from '../engine/drills/checker/history.ts';
 import type { RegisterInput, RegisterOutput } from '../engine/drills/checker/register.ts';
 import { checkUniqueWrites } from '../engine/drills/checker/unique-writes.ts';

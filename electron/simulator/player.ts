@@ -1,7 +1,7 @@
 /** Makes a drill's moves in the simulated world. Virtual time passes only in `waitUntil`. */
-import type { ConfigurationChange } from '../../cluster-node/contract/configuration.ts';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
-import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
+import type { ConfigurationChange } from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
 import type { Action } from '../contract/actions.ts';
 import type { AbortCondition } from '../engine/drills/file/aborts.ts';
 import type { Drill } from '../engine/drills/file/drill-file.ts';

@@ -1,6 +1,6 @@
 /** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { Prediction } from '../contract/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
 import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../engine/drills/file/moves.ts';

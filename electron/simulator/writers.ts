@@ -1,5 +1,5 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
-import type { Random } from '../../cluster-node/basics/random.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import { type WriterTurn, WriterTurns } from '../engine/drills/probe/writer-turns.ts';

@@ -7,8 +7,8 @@
  *   --rounds N      (3); the table has the medians
  */
 import { parseArgs } from 'node:util';
-import { DEFAULT_REQUEST_BYTES } from '../../cluster-node/contract/cluster-settings.ts';
-import type { ChangeFilter } from '../../cluster-node/contract/key-changes.ts';
+import { DEFAULT_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import type { ChangeFilter } from '../../cluster-node/shared/contract/clients/key-changes.ts';
 import { runUndo } from '../../electron/contract/key-undo.ts';
 import { activityOf, listChanges } from '../../electron/engine/changes/kv/change-list.ts';
 import type { DataParts } from '../../electron/engine/changes/kv/nodes-to-ask.ts';

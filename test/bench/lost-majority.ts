@@ -10,7 +10,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
+import { nodeExitCodes } from '../../cluster-node/shared/contract/common/exit-codes.ts';
 import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../fixtures/cli/synod.ts';
 import { buildResources, makeStateDir, startEngine, succeeded } from '../fixtures/engine/engine-under-test.ts';

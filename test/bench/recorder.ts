@@ -11,9 +11,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { pino } from 'pino';
 import type { CoreStatus } from '../../cluster-node/paxos/interface.ts';
-import { Recorder } from '../../cluster-node/recorder/recorder.ts';
-import { RecorderSampler } from '../../cluster-node/recorder/sampler.ts';
-import { Tally } from '../../cluster-node/recorder/tally.ts';
+import { Recorder } from '../../cluster-node/monitoring/recorder/recorder.ts';
+import { RecorderSampler } from '../../cluster-node/monitoring/recorder/sampler.ts';
+import { Tally } from '../../cluster-node/monitoring/recorder/tally.ts';
 
 /** The first seconds compile code and collect the garbage of the start. */
 const WARM_UP_SECONDS = 20;

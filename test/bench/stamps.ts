@@ -11,10 +11,10 @@
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
-import { authorText } from '../../cluster-node/contract/stamp.ts';
-import { encodeCommand } from '../../cluster-node/machine/command.ts';
-import { KeyValueMachine } from '../../cluster-node/machine/machine.ts';
+import { PutRequest } from '../../cluster-node/shared/contract/etcd/rpc.ts';
+import { authorText } from '../../cluster-node/shared/contract/clients/stamp.ts';
+import { encodeCommand } from '../../cluster-node/kv/command.ts';
+import { KeyValueMachine } from '../../cluster-node/kv/machine.ts';
 import { COMMIT_OF, releasedBundle } from '../fixtures/released-bundle.ts';
 import { startSynodCluster } from './node/clusters.ts';
 import { comparePuts } from './node/side-by-side.ts';

@@ -1,7 +1,7 @@
 /** Checks periodically that a node's queues stay within the limits of its options, whatever happens to it. */
-import type { Ballot } from '../../cluster-node/contract/ballot.ts';
+import type { Ballot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { CoreOptions, CoreStatus } from '../../cluster-node/paxos/interface.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { Control } from './controls.ts';
 import type { Mix } from './swarm.ts';
 

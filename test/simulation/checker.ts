@@ -3,11 +3,15 @@
  * reaches the disks, so that it does not trust any node's arithmetic: a value is chosen when a quorum of the configuration in
  * force at its slot has it durably under one ballot, and nothing may be decided that is not chosen.
  */
-import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import { type Configuration, quorumSizesOf, votersOf } from '../../cluster-node/contract/configuration.ts';
-import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/contract/peer.ts';
+import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  quorumSizesOf,
+  votersOf,
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
 import { Votes } from './votes.ts';
 

@@ -2,9 +2,9 @@
  * The clients of one node, and their unanswered requests since its last restart. What they see goes into the history of
  * the whole cluster, which must be linearizable. A request whose node died or that timed out has an unknown outcome.
  */
-import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import type { RequestId } from '../../cluster-node/contract/peer.ts';
-import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
+import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { LockClient } from './locks.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
 import type { SeededWorld } from './world.ts';

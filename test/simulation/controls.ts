@@ -2,9 +2,9 @@
  * Negative controls: known bugs, each of which the checker must catch. They replace a rule, or part of the simulated
  * runtime, from outside; the product has no switch for them.
  */
-import { nextBallot, type Slot } from '../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../cluster-node/contract/configuration.ts';
-import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
+import { nextBallot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { countingQuorums } from '../../cluster-node/paxos/quorum.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../cluster-node/paxos/rules.ts';

@@ -9,13 +9,13 @@
  * and for earlier slots in the previous configuration, whose stop entry came after everything else that it chose. So
  * every chosen value is intact somewhere, and enough members remain to show that an empty slot has no chosen value.
  */
-import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
+import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   type ConfigurationChange,
   quorumSizesOf,
   votersOf,
-} from '../../cluster-node/contract/configuration.ts';
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import { planChange } from '../../cluster-node/paxos/reconfiguration.ts';
 import type { SeededNode } from './node.ts';
 import type { Votes } from './votes.ts';

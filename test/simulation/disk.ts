@@ -2,11 +2,11 @@
  * A disk in memory that can be trimmed and damaged. A synced record may rot: its content is lost, and only the slot of
  * an acceptance, and perhaps its ballot, can still be identified.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Ballot, Slot } from '../../cluster-node/contract/ballot.ts';
-import type { FaultySlot } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { Ballot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { FaultySlot } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { MemoryDisk, type WrittenRecord } from '../../cluster-node/simulator/memory-disk.ts';
+import { MemoryDisk, type WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 import type { Control } from './controls.ts';
 import type { Damage, SimulatedDisk } from './simulated-disk.ts';
 

@@ -2,8 +2,8 @@
  * The faults of a seed, drawn before anything runs: a list of events, each of which ends by itself and is independent
  * of the others. So a failing history can be run again with only some of them (minimise.ts).
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Mix } from './swarm.ts';
 
 export interface FaultEvent {

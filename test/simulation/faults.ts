@@ -1,6 +1,6 @@
 /** Inflicts the faults of a schedule on the world, and counts those that really happened. */
-import { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
+import { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import { DamageBudget } from './damage-budget.ts';
 import { type FaultEvent, inWords } from './fault-schedule.ts';
 import { drawChange } from './membership-changes.ts';

@@ -1,5 +1,5 @@
 /** The messages that wait to cross one link, one after the other. */
-import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { bytesOf, type Pace } from './pace.ts';
 
 interface Parts {

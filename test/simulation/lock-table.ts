@@ -2,8 +2,8 @@
  * Locks as clients of the product make them: a key that only one can have at a time, under a lease that its holder renews. The leases
  * are the product's.
  */
-import type { Slot } from '../../cluster-node/contract/ballot.ts';
-import { type Lease, Leases } from '../../cluster-node/machine/leases.ts';
+import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { type Lease, Leases } from '../../cluster-node/kv/leases.ts';
 
 /** An operation on a lock. A lease's id is the number of the request that took the lock. */
 export type LockAction =

@@ -1,11 +1,11 @@
 /**
  * Clients that take and renew locks, the clocks that expire their leases, and checks that each holder's belief is true.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import type { RequestId } from '../../cluster-node/contract/peer.ts';
-import { LeaseClock, type LeaseTimes } from '../../cluster-node/runtime/clients/lease-clock.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import { LeaseClock, type LeaseTimes } from '../../cluster-node/server/clients/lease-clock.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
 import type { SeededWorld } from './world.ts';

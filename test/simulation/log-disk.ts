@@ -4,12 +4,12 @@
  * overwritten by another record) only once a later write vouches for them: damage to the last write cannot be told from
  * a torn write.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Slot } from '../../cluster-node/contract/ballot.ts';
-import type { Entry } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import type { WrittenRecord } from '../../cluster-node/simulator/memory-disk.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import type { WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from '../../cluster-node/storage/log/commands.ts';
 import { EntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
 import { decodeMark, newMark } from '../../cluster-node/storage/log/mark.ts';

@@ -1,8 +1,12 @@
 /** Draws membership changes, and classifies them. */
-import { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
-import { type Configuration, type ConfigurationChange, votersOf } from '../../cluster-node/contract/configuration.ts';
-import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
+import { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  type ConfigurationChange,
+  votersOf,
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
 import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 
 /** Limit on the members that a simulated cluster ever has: the checker counts them in the bits of a number. */

@@ -3,9 +3,9 @@
  * after the other. A cut link loses everything, including the messages in flight. A cut ends by itself at its time.
  * Loss, duplication, reordering and delay hit single messages at the ratios that are in force.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
-import type { Entry, PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Entry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { LinkQueue } from './link-queue.ts';
 import type { Pace } from './pace.ts';
 

@@ -2,13 +2,13 @@
  * One node of a seed: the simulated runtime on a disk that loses things, with snapshots, a small replicated machine and
  * clients. It shows every step to the checker, and has the bug of the control, if there is one.
  */
-import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
-import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
+import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/simulator/runtime.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';
 import { Disk } from './disk.ts';

@@ -2,8 +2,8 @@
  * Models the time that bytes take on a link, on a disk and in an event loop. The figures are small, so that the few
  * hundred bytes of a simulated value weigh as much as megabytes do in the product.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Entry, PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { Entry, PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 
 export interface Pace {
   readonly linkBytesPerMs: number;

@@ -2,8 +2,8 @@
  * A replicated machine small enough to run millions of times: a few registers, each of which holds the number of the request that
  * wrote it last. Like the product's, it applies a request once, however often it was decided.
  */
-import type { Slot } from '../../cluster-node/contract/ballot.ts';
-import type { RequestId } from '../../cluster-node/contract/peer.ts';
+import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { type LockAction, type LockState, LockTable, NO_LOCKS } from './lock-table.ts';
 
 const HEADER_BYTES = 12;

@@ -3,16 +3,16 @@
  * product. A snapshot is taken at agreed slots while the node keeps running; then the log is trimmed up to the previous
  * one. A node too far behind for any log fetches a peer's snapshot, which may fail.
  */
-import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
+import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
-} from '../../cluster-node/contract/configuration.ts';
-import type { Entry, RequestId } from '../../cluster-node/contract/peer.ts';
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Entry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { SnapshotOffers } from '../../cluster-node/runtime/state/snapshot-offers.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { SnapshotOffers } from '../../cluster-node/server/state/snapshot-offers.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { type Snapshot, SnapshotFiles } from './snapshot-files.ts';

@@ -2,11 +2,11 @@
  * The disk interface of a simulated node: either the product's log over bytes (log-disk.ts), or a cheap list of records
  * (disk.ts).
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Slot } from '../../cluster-node/contract/ballot.ts';
-import type { Entry } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { entriesFrom, type WrittenRecord } from '../../cluster-node/simulator/memory-disk.ts';
+import { entriesFrom, type WrittenRecord } from '../../cluster-node/programs/simulator/memory-disk.ts';
 
 export type Damage = 'bitRot' | 'lostWrite' | 'misdirectedWrite';
 

@@ -4,12 +4,12 @@
  * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
  * catch up. Even seeds are election storms (swarm.ts).
  */
-import { handleViolations, InvariantError } from '../../cluster-node/basics/invariant.ts';
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
-import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
-import { Scheduler } from '../../cluster-node/simulator/scheduler.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { handleViolations, InvariantError } from '../../cluster-node/shared/basics/invariant.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { type Configuration, votersOf } from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { checkHistory } from '../../electron/simulator/history.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';

@@ -1,6 +1,6 @@
 /** The snapshots on one node's disk: the last two, so that the newest may be damaged. They outlive the process. */
-import type { Slot } from '../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../cluster-node/contract/configuration.ts';
+import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { MachineSnapshot } from './register-machine.ts';
 
 const KEPT = 2;

@@ -1,5 +1,5 @@
 /** Adds what only seeds have: a disk that fills gradually, writes that take time by their size, and the calm phase. */
-import { Strain } from '../../cluster-node/simulator/strain.ts';
+import { Strain } from '../../cluster-node/programs/simulator/strain.ts';
 import type { SeededWorld } from './world.ts';
 
 const CALM_DISK_MS = 1;

@@ -3,7 +3,7 @@
  * only shows under a few of them. This file draws what holds for a whole seed; single faults are drawn in
  * fault-schedule.ts.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import { DEFAULT_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
 import { drawPace, type Pace } from './pace.ts';
 

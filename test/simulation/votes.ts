@@ -1,14 +1,14 @@
 /** Counts each value's durable acceptances from the disks, without trusting any node's claims. */
-import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
+import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
   quorumSizesOf,
   votersOf,
-} from '../../cluster-node/contract/configuration.ts';
-import type { Entry } from '../../cluster-node/contract/peer.ts';
-import { Violation } from '../../cluster-node/simulator/violation.ts';
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Entry } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 
 interface Vote {
   readonly ballot: Ballot;

@@ -1,13 +1,17 @@
 /** The world of one seed: its mix of faults, its network, and the checkers that watch all nodes. */
-import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
-import { type Configuration, firstConfiguration, votersOf } from '../../cluster-node/contract/configuration.ts';
-import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
-import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { MemberSlot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  firstConfiguration,
+  votersOf,
+} from '../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
+import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
-import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
-import { Scheduler } from '../../cluster-node/simulator/scheduler.ts';
-import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
+import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
+import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
+import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { Checker } from './checker.ts';
 import type { Control } from './controls.ts';
 import { LockBeliefs } from './locks.ts';

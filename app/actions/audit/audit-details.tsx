@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { breakable } from '../../ui/breakable.tsx';
 import { hintsFor } from '../../ui/hints.tsx';

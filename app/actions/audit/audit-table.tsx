@@ -3,7 +3,7 @@
 import { ChevronRight } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { auditColumns, type Columns } from '../../../electron/contract/tables.ts';
 import { isRunning, useOperations } from '../../live/operations.ts';

@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { FetchRequest } from '../../../electron/contract/backup.ts';
 import { isLocalPath } from '../../../electron/contract/local-paths.ts';
 import { calls } from '../../state/calls.ts';

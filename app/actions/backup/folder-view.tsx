@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
 import { pathIn } from '../../../electron/contract/local-paths.ts';
 import { calls } from '../../state/calls.ts';

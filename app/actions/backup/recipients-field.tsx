@@ -1,4 +1,4 @@
-import { recipientsSchema } from '../../../cluster-node/contract/backups.ts';
+import { recipientsSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { TextField } from '../../ui/field.tsx';
 
 /** null: one of them is no public key of age. */

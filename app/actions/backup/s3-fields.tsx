@@ -1,5 +1,5 @@
 /** The fields of a login for S3. */
-import { SSE_ALGORITHMS } from '../../../cluster-node/contract/backups.ts';
+import { SSE_ALGORITHMS } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
 import { AreaField, SelectField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';

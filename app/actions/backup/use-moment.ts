@@ -1,7 +1,7 @@
 /** What the operator has chosen for a restore to a moment, and the replay that makes a backup of it. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import type { RestoreTarget } from '../../../cluster-node/contract/replay.ts';
+import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { type ReplayProgress, type ReplayRequest, replayedIn } from '../../../electron/contract/restore.ts';
 import { readTime } from '../../../electron/contract/times.ts';

@@ -1,7 +1,7 @@
 /** Verifies a backup by reading the whole file, and shows its manifest. */
 import { skipToken, useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { CircleCheck } from 'lucide-react';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from 'react';
-import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { calls } from '../../state/calls.ts';

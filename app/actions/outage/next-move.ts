@@ -1,6 +1,6 @@
 /** The engine's way out as a line and buttons, for a cluster's status band and its card. */
-import type { Runbook } from '../../../cluster-node/contract/runbooks.ts';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import { isHolding } from '../../live/fault-state.ts';

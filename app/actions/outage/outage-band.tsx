@@ -1,5 +1,5 @@
 /** The warning on a cluster's card that it does not serve its clients, with buttons for what ends the outage. */
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useAtNow } from '../../state/clock.ts';

@@ -1,6 +1,6 @@
 /** Whether clients were served, and who led. */
 import { memo } from 'react';
-import { clientStates } from '../../../cluster-node/contract/client-service.ts';
+import { clientStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
 import { formatBallot } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { figureAt, type Held } from '../../live/rows.ts';

@@ -1,6 +1,6 @@
 /** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
 
-import { formatDuration, roughly } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
 import { hasCause, type Incident, periodAround, type Symptom } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';

@@ -1,7 +1,7 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem, CheckLink } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';

@@ -1,5 +1,5 @@
 /** The result of a check of hosts in one sentence. Only a failure stands in the way of a cluster. */
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { plural } from '../../words/format.ts';
 
 type Verdict = 'pass' | 'warn' | 'fail' | 'unknown';

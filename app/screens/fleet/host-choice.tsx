@@ -1,4 +1,4 @@
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { showLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
+import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';

@@ -1,6 +1,6 @@
 /** Summarises a host's health in one sentence. */
 
-import { formatDuration, listed, roughly } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { formatClock, plural } from '../../words/format.ts';

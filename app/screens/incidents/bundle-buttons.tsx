@@ -1,7 +1,7 @@
 /** Buttons that save the shown period as a bundle, and that open one. */
 import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { showBundle } from '../../live/bundle.ts';

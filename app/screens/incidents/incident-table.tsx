@@ -1,6 +1,6 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { formatDuration, roughly } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';

@@ -3,7 +3,7 @@ import type { Offer } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
+import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { askRecovery } from '../../actions/recovery/recovery-dialog.tsx';
 import { ask, openDialog, requestedMembers, type ScreenDialog } from '../../actions/requests.ts';
 import { type ClusterTab, clusterTabs, formatRoute, type HostTab, type Route, tabNames } from '../../route/route.ts';

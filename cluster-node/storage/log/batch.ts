@@ -1,5 +1,5 @@
 /** The records of one write: a head, then votes, then at most one decided record. Encoded as they come, into its own memory. */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { checksum } from './checksum.ts';
 import type { EntryLocation } from './entry-index.ts';
 import { type Head, headBytes, putHead, type Vote } from './head.ts';

@@ -3,7 +3,7 @@
  * in turn is faster for long values.
  */
 import { crc32 } from 'node:zlib';
-import { type DigestPart, digestOfPart } from '../../basics/digest.ts';
+import { type DigestPart, digestOfPart } from '../../shared/basics/digest.ts';
 
 const ZLIB_FROM_BYTES = 256;
 

@@ -1,5 +1,5 @@
 /** Kinds of disk damage to a log, and where it was found. */
-import type { Alarm } from '../../contract/alarms.ts';
+import type { Alarm } from '../../shared/contract/common/alarms.ts';
 
 export type DamageKind =
   /** Bytes changed. */

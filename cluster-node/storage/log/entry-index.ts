@@ -4,8 +4,8 @@
  * slots that are not decided yet.
  */
 
-import { NumberMap } from '../../basics/number-map.ts';
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+import { NumberMap } from '../../shared/basics/number-map.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 
 const CHUNK_SLOTS = 4096;
 

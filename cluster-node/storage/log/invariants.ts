@@ -2,8 +2,8 @@
  * The log's invariants. This keeps its own account of what was appended and written, and checks each step of the planner
  * against it before anything reaches the disk. Each check takes constant time and allocates nothing.
  */
-import { violated } from '../../basics/invariant.ts';
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+import { violated } from '../../shared/basics/invariant.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { type Batch, SEGMENT_START } from './batch.ts';
 import type { LogPosition } from './position.ts';

@@ -6,8 +6,8 @@
  * again). If that head's copy is lost too, the head still says which ballot was promised and up to which slot anything
  * was accepted: every slot that was not decided when the record was written may be affected.
  */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
-import type { FaultySlot } from '../../contract/peer.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { FaultySlot } from '../../shared/contract/cluster/peer.ts';
 import type { Damage } from './damage.ts';
 import { EntryIndex } from './entry-index.ts';
 import type { Head, Vote } from './head.ts';

@@ -2,9 +2,9 @@
  * For tests: the planner over files in memory, with a history that a real acceptor could have written, and a reference
  * copy of what must not be forgotten.
  */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
-import { digestOf } from '../../basics/digest.ts';
-import type { Entry } from '../../contract/peer.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import { digestOf } from '../../shared/basics/digest.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from './commands.ts';
 import { EntryIndex } from './entry-index.ts';

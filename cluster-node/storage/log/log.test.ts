@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import type { Entry } from '../../contract/peer.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
 import { MARK_FILE, segmentFile, segmentOf } from './commands.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import type { RecoveredLog } from './scan.ts';

@@ -7,7 +7,7 @@
  * reports each with `done`. Batches go through the log lane; work that must not delay them (the next segment, the mark,
  * removals) through the other.
  */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { Batch, SEGMENT_START } from './batch.ts';
 import { BatchMemory } from './batch-memory.ts';

@@ -1,5 +1,5 @@
 /** Where a log continues: what the planner must know about the data on disk. */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
 import type { EntryIndex } from './entry-index.ts';
 import type { Vote } from './head.ts';

@@ -11,8 +11,8 @@
  * before a crash, before a head or the mark has followed it (200 ms), it is taken for a torn tail. A crash alone does
  * not do that; a crash and a lying disk within that moment can.
  */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
-import type { Entry, FaultySlot } from '../../contract/peer.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Entry, FaultySlot } from '../../shared/contract/cluster/peer.ts';
 import { SEGMENT_START } from './batch.ts';
 import { segmentFile } from './commands.ts';
 import type { Damage } from './damage.ts';

@@ -4,7 +4,7 @@
  * No vote rests on them. The head that begins the next segment has the promise, and proves that they accepted no higher
  * slot; trimming relies on the same. If anything is unusual, nothing is skipped.
  */
-import type { Slot } from '../../contract/ballot.ts';
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
 import type { EntryIndex } from './entry-index.ts';
 import { headAt } from './head.ts';

@@ -34,7 +34,9 @@ function electronNotice(root: string): Notice {
 
 /** The code that is generated from these files has lost their comments. */
 function protocolNotice(root: string): Notice {
-  const files = globSync('cluster-node/contract/etcd/proto/*.proto', { cwd: root }).map((file) => join(root, file));
+  const files = globSync('cluster-node/shared/contract/etcd/proto/*.proto', { cwd: root }).map((file) =>
+    join(root, file),
+  );
   const text = copyrightComments(files.sort()).join('\n\n');
   return { name: 'Protocol files of etcd and gRPC', licence: 'Apache-2.0', text };
 }

@@ -1,8 +1,8 @@
 /** The alerts that a cluster's nodes send by themselves. */
 import { InvalidArgumentError } from 'commander';
-import { webhookFormats } from '../../../cluster-node/contract/alert-settings.ts';
-import { alertAfterBounds, type DeliveryCause } from '../../../cluster-node/contract/alerts.ts';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { webhookFormats } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { alertAfterBounds, type DeliveryCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { receiverKinds } from '../../contract/alert-view.ts';
 import {
   type AlertChange,

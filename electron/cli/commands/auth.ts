@@ -1,5 +1,5 @@
 /** Authentication, users and roles. The commands are named like etcdctl's. */
-import { clientName } from '../../../cluster-node/contract/client-calls.ts';
+import { clientName } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   type AccessChange,
   type AccessState,

@@ -4,9 +4,9 @@ import {
   backupStoreSchema,
   recipientsSchema,
   SSE_ALGORITHMS,
-} from '../../../cluster-node/contract/backups.ts';
-import { firstSecondOf, type Moment } from '../../../cluster-node/contract/periods.ts';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+} from '../../../cluster-node/shared/contract/services/backups.ts';
+import { firstSecondOf, type Moment } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
   type BackupChange,

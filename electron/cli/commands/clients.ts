@@ -1,6 +1,6 @@
 /** Who sends requests to a cluster, with which result, and for which keys. */
-import { LISTED_ROWS } from '../../../cluster-node/contract/traffic.ts';
-import { formatDuration, listed, roughly } from '../../../cluster-node/contract/wording.ts';
+import { LISTED_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type ClientTable,
   firstOf,

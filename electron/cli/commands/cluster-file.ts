@@ -1,6 +1,6 @@
 /** `synod cluster file`, and `plan` and `apply` with `--file`. */
 import { dirname } from 'node:path';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/cluster-file-format.ts';
 import { describeSecretFiles, type FilePlan, type GivenFile, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { HostView } from '../../contract/model.ts';

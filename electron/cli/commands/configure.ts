@@ -1,6 +1,6 @@
 /** A cluster's timeouts, settings and proxy. */
-import { timeoutBounds } from '../../../cluster-node/contract/node-config.ts';
-import type { ProxySettings } from '../../../cluster-node/contract/outbound.ts';
+import { timeoutBounds } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import type { ProxySettings } from '../../../cluster-node/shared/contract/services/outbound.ts';
 import { EXCEPTION_FORMS, exceptionsIn, type NewProxy, newProxySchema } from '../../contract/proxy.ts';
 import { describeSettings, notAppliedOf } from '../../contract/settings.ts';
 import { settingOptions, settingsChangeOf } from '../cluster-options.ts';

@@ -1,5 +1,5 @@
 /** What the commands for keys, leases, users and roles have in common. */
-import type { Stamp } from '../../../cluster-node/contract/stamp.ts';
+import type { Stamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
 import type { Columns } from '../../contract/tables.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/contract/fault-kinds.ts';
+import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { formatTime } from '../../contract/times.ts';
 import { rendered } from '../lines.ts';

@@ -1,7 +1,12 @@
 /** Injects, lists and heals faults. Their kinds and settings come from the faults' descriptions. */
 import { InvalidArgumentError } from 'commander';
-import { faultName, type Link, LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
-import { faultLayers } from '../../../cluster-node/contract/fault-description.ts';
+import {
+  faultName,
+  type Link,
+  LONGEST_PAUSE_MS,
+  USUAL_PAUSE_MS,
+} from '../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultLayers } from '../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   aboutFault,
   describeFault,
@@ -10,8 +15,8 @@ import {
   faultSettings,
   faultTtl,
   type SettingName,
-} from '../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
+} from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type Action, actionSchema } from '../../contract/actions.ts';
 import {
   ABOUT_CLIENTS,

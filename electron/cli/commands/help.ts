@@ -1,7 +1,7 @@
 /** The commands that explain. They need no engine and no state folder. */
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
+import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { command, subcommand } from '../command.ts';
 import { bashCompletion } from '../completion/bash.ts';
 import { fishCompletion } from '../completion/fish.ts';

@@ -1,6 +1,6 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
-import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
 import { auditColumns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';

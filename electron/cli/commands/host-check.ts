@@ -1,5 +1,5 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem, CheckLink } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';

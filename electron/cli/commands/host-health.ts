@@ -1,6 +1,11 @@
 /** The health of hosts, disks and drives, with reasons. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Layer, layerDetails, layerName, layerStateInWords } from '../../../cluster-node/contract/devices.ts';
+import {
+  type Layer,
+  layerDetails,
+  layerName,
+  layerStateInWords,
+} from '../../../cluster-node/shared/contract/host/devices.ts';
 import {
   amountInWords,
   cardColumns,

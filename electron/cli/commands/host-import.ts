@@ -1,5 +1,5 @@
 /** Hosts from the SSH configuration, or from an Ansible inventory. */
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   hasNewLabels,
   isInGroup,

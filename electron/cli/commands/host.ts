@@ -1,6 +1,6 @@
 /** The hosts of the fleet: list, labels, maintenance, reboots and removal. */
-import { turnBounds, turnWaitBounds } from '../../../cluster-node/contract/maintenance.ts';
-import { formatPercent, listed } from '../../../cluster-node/contract/wording.ts';
+import { turnBounds, turnWaitBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
+import { formatPercent, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { networkFields, networkTexts } from '../../contract/host-network.ts';
 import { type Labels, labelKeySchema, labelOf, readLabels, showLabels } from '../../contract/labels.ts';
 import { rebootWaitBounds } from '../../contract/maintenance.ts';

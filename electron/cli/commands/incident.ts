@@ -1,5 +1,5 @@
 /** What went wrong, and why. */
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation, Finding } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import {

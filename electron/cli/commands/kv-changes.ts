@@ -1,6 +1,6 @@
 /** Who changed which keys and when, and taking that back. */
-import type { ListedChange } from '../../../cluster-node/contract/key-changes.ts';
-import { type Spans, spansIn, spansText } from '../../../cluster-node/contract/revision-spans.ts';
+import type { ListedChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { type Spans, spansIn, spansText } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { byText, type ChangeList, changedKeysText, changeText, keyCount } from '../../contract/change-list.ts';
 import {
   keysLeft,

@@ -1,5 +1,5 @@
 /** The history of one key. */
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   diffMarks,
   type KeyVersions,

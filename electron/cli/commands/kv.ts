@@ -1,5 +1,5 @@
 /** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
-import { MOST_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-settings.ts';
+import { MOST_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';

@@ -1,12 +1,12 @@
 /** Leases, and the locks and elections that rest on them. */
-import { clientName } from '../../../cluster-node/contract/client-calls.ts';
+import { clientName } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   type ListedLease,
   type ListedLock,
   leaseText,
   SHOWN_PLACES,
-} from '../../../cluster-node/contract/inspection.ts';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+} from '../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { MOST_LEASE_ROWS } from '../../contract/leases.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';

@@ -1,5 +1,5 @@
 /** Plans and previews as text. */
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';

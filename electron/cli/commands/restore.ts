@@ -1,5 +1,5 @@
 /** Gives a cluster other data: from a backup, from what was set aside, or from the disks that are left. */
-import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
 import { describeMoment, type RestoreSource, type SetAside } from '../../contract/restore.ts';

@@ -1,7 +1,7 @@
 /** The log as it is on each node's disk, and which slots are chosen. */
 import { InvalidArgumentError } from 'commander';
-import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
-import type { ShownOperation, ShownValue } from '../../../cluster-node/contract/held-slots.ts';
+import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { ShownOperation, ShownValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { command } from '../command.ts';

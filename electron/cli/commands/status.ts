@@ -1,8 +1,8 @@
 /** The state of clusters: once, continuously, or as exit code. */
-import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
-import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
-import { isBroken, type PathState } from '../../../cluster-node/contract/probes.ts';
-import { formatDuration, roughly } from '../../../cluster-node/contract/wording.ts';
+import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { isBroken, type PathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
+import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';

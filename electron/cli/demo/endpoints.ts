@@ -1,6 +1,6 @@
 /** Access to the demo's cluster through its client API: one client per node, and what each node reports. */
 import { readFileSync } from 'node:fs';
-import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
+import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { EtcdClient } from '../../engine/hosts/etcd/client.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { KEY_PREFIX, pause } from './writer.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
+import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import { labScope } from '../../engine/changes/trial/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';

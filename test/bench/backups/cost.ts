@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { dutiesText } from '../../../cluster-node/contract/duties.ts';
+import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

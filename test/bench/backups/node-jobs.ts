@@ -1,6 +1,6 @@
 /** Has a node back up, and looks at the processes that do it. */
 import { readFileSync } from 'node:fs';
-import type { BackupNote } from '../../../cluster-node/contract/backups.ts';
+import type { BackupNote } from '../../../cluster-node/shared/contract/services/backups.ts';
 import type { TestNode } from '../../fixtures/test-cluster.ts';
 
 /** Resolves once the backup is in the store. */

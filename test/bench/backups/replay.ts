@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { FILE_END, partStart } from '../../../cluster-node/formats/file-stream.ts';
+import { FILE_END, partStart } from '../../../cluster-node/shared/formats/file-stream.ts';
 import { runReplay } from '../../../electron/engine/changes/restore/moment/replay-process.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { RecordedLog } from '../../fixtures/recorded-log.ts';

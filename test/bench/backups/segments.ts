@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { pieceFolderOf } from '../../../cluster-node/contract/pieces.ts';
+import { pieceFolderOf } from '../../../cluster-node/shared/contract/services/pieces.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { RecordedLog, type StoreFile } from '../../fixtures/recorded-log.ts';
 import { Synod } from '../../fixtures/released/synod.ts';

@@ -1,6 +1,6 @@
 /** The rows for a store of `--megabytes`: nodes that return, and memory. Objects have 10 kB. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CompactionRequest, DeleteRangeRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { CompactionRequest, DeleteRangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { type BenchCluster, type BenchNode, leaderOf, revisionAt, writeThrough } from '../node/clusters.ts';
 import type { Sample } from '../node/figures.ts';
 import { connectGrpc } from '../node/grpc-connection.ts';

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Locator, Page } from 'playwright-core';
-import { PutRequest, type RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { PutRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../../fixtures/cli/synod.ts';
 import { launchBrowser, openTab } from '../../fixtures/e2e/browser.ts';

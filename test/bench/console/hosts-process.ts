@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
-import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node/contract/agent.ts';
+import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node/shared/contract/calls/agent.ts';
 import { LineReader } from '../../../electron/engine/hosts/agents/line-reader.ts';
 import { BEGINNING } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';

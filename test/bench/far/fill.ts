@@ -1,7 +1,7 @@
 /** A program that fills a cluster: `fill.ts KEYS VALUE_BYTES ENDPOINT CA CERT KEY`. The keys are `data/THOUSAND/NUMBER`. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { TxnRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { TxnRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { until } from '../../fixtures/until.ts';
 

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import * as z from 'zod';
-import { TxnRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { TxnRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../fixtures/until.ts';
 import {
   type BenchCluster,

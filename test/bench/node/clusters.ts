@@ -15,7 +15,7 @@ import {
   RangeResponse,
   StatusRequest,
   StatusResponse,
-} from '../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeaf,
   createAuthority,
@@ -25,8 +25,8 @@ import {
   peerLeaf,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
-import { newClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
-import { dutiesText } from '../../../cluster-node/contract/duties.ts';
+import { newClusterSettings } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { peerEtcd } from '../peer-etcd.ts';

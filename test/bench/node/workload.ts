@@ -1,5 +1,5 @@
 /** What the callers of a load ask for: single keys out of a fixed set, chosen by a seeded generator, values of one size. */
-import { PutRequest, RangeRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { PutRequest, RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { grpcMessage } from './grpc-connection.ts';
 
 export const PUT = '/etcdserverpb.KV/Put';

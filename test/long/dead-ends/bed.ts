@@ -5,7 +5,7 @@ import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as z from 'zod';
-import { AlarmRequest, AlarmResponse, AlarmType } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { AlarmRequest, AlarmResponse, AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { connectToEngine, type EngineClient, type JoinedEngine } from '../../../electron/serve/engine-socket.ts';

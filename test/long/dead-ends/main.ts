@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { inspect, parseArgs } from 'node:util';
-import { Random } from '../../../cluster-node/basics/random.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { setup } from '../../run/build-once.ts';
 import { nextTrial, type Pair, pairsOf, type Result } from './agenda.ts';
 import { Bed } from './bed.ts';

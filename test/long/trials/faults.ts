@@ -13,8 +13,12 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { Random } from '../../../cluster-node/basics/random.ts';
-import type { Configuration, ConfigurationChange, Member } from '../../../cluster-node/contract/configuration.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type {
+  Configuration,
+  ConfigurationChange,
+  Member,
+} from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Devices } from '../../../cluster-node/contract/devices.ts';
+import type { Devices } from '../../../cluster-node/shared/contract/host/devices.ts';
 import { capture } from './capture.ts';
 import { diskPath } from './machine.ts';
 import { serverOfFile } from './server.ts';

@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { dutiesText } from '../../../cluster-node/contract/duties.ts';
+import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

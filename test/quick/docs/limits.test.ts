@@ -1,13 +1,16 @@
 /** The manual's table of limits has the figures of the code. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { defaultClientBounds } from '../../../cluster-node/api/client-server.ts';
-import { MAX_STREAMS } from '../../../cluster-node/api/http2/connection.ts';
-import { MAX_JSON_NESTING, MAX_OBJECTS } from '../../../cluster-node/api/plain/gateway-json.ts';
-import { MAX_MEMBER_SLOT } from '../../../cluster-node/contract/ballot.ts';
-import { clusterSettingsSchema, MOST_TLS_SANS } from '../../../cluster-node/contract/cluster-settings.ts';
-import { MAX_WINDOW_SLOTS } from '../../../cluster-node/contract/held-slots.ts';
-import { MAX_TXN_LEVELS } from '../../../cluster-node/machine/check.ts';
+import { defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
+import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
+import { MAX_JSON_NESTING, MAX_OBJECTS } from '../../../cluster-node/server/api/plain/gateway-json.ts';
+import { MAX_MEMBER_SLOT } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  clusterSettingsSchema,
+  MOST_TLS_SANS,
+} from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { MAX_WINDOW_SLOTS } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { MAX_TXN_LEVELS } from '../../../cluster-node/kv/check.ts';
 import { passphraseSchema, sealedKeysSchema } from '../../../electron/contract/adoption.ts';
 import {
   LONGEST_BUNDLE_MS,

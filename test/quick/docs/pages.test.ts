@@ -33,7 +33,7 @@ function isBroken(page: string, link: string): boolean {
   return !existsSync(join(root, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
 }
 
-/** `cluster-node/paxos/`, or the end of a path, such as `runtime/lease-clock.ts`. */
+/** `cluster-node/paxos/`, or the end of a path, such as `clients/lease-clock.ts`. */
 function isMissing(name: string): boolean {
   const path = name.replace(/\/$/, '');
   const isOurs = TREES.includes(path.split('/')[0] as string) ? path.includes('/') : /^[\w./-]+\.tsx?$/.test(path);

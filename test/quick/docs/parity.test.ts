@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { faultKinds } from '../../../cluster-node/contract/fault-kinds.ts';
+import { faultKinds } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { accessChangeSchema } from '../../../electron/contract/access.ts';
 import { actionSchema } from '../../../electron/contract/actions.ts';
 import { contract } from '../../../electron/contract/contract.ts';

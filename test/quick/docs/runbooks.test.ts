@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
+import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { sectionsOf, textOf } from '../../fixtures/runbooks/page.ts';
 
 it('each page has a name in the contract', () => {

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { StatusRequest, StatusResponse } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { StatusRequest, StatusResponse } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { Writer } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';

@@ -1,5 +1,5 @@
 /** The clients of one node: what they wait for, and what they are told. */
-import type { Slot } from '../../../cluster-node/contract/ballot.ts';
+import type { Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Machine } from './machine.ts';
 
 export class ScenarioClients {

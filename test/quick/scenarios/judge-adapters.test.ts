@@ -3,13 +3,17 @@
  * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
  */
 import { expect, it } from 'vitest';
-import { reportedEvidence } from '../../../cluster-node/alerts/findings.ts';
-import { vitalsOf } from '../../../cluster-node/alerts/report.ts';
-import { type AlarmKind, stops } from '../../../cluster-node/contract/alarms.ts';
-import { recordedSampleSchema } from '../../../cluster-node/contract/recording.ts';
-import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
-import { probeFigure, type ServingReport, servingFigures } from '../../../cluster-node/contract/serving.ts';
-import { type ConditionName, conditionNames, conditions, judge } from '../../../cluster-node/judgement/judge.ts';
+import { reportedEvidence } from '../../../cluster-node/services/alerts/findings.ts';
+import { vitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import { type AlarmKind, stops } from '../../../cluster-node/shared/contract/common/alarms.ts';
+import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
+import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
+import {
+  probeFigure,
+  type ServingReport,
+  servingFigures,
+} from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { type ConditionName, conditionNames, conditions, judge } from '../../../cluster-node/shared/judgement/judge.ts';
 import { isAlerted } from '../../../electron/engine/changes/alerts/rules.ts';
 import { node as recordingOf } from '../../../electron/engine/incidents/causes/pure/records-under-test.ts';
 import type { NodeMoment } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';

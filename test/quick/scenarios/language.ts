@@ -5,7 +5,7 @@
  * Messages and disks are instant unless something is held, so one line tells everything that follows from it. Time passes in
  * `tick` alone. Heartbeats always go through (not over a cut link) and are told only after `verbose on`.
  */
-import type { MemberSlot } from '../../../cluster-node/contract/ballot.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 
 interface Sentence {

@@ -1,6 +1,6 @@
 /** The replicated machine of a scenario: the last value that a client wrote. A value that is chosen twice is applied once. */
-import type { Slot } from '../../../cluster-node/contract/ballot.ts';
-import { isConfigurationValue } from '../../../cluster-node/contract/configuration.ts';
+import type { Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { isConfigurationValue } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { textOf } from './narration.ts';
 
 export interface Machine {

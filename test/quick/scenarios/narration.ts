@@ -1,11 +1,16 @@
 /** What nodes say, write and do, in a few words each. */
-import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
+import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
-} from '../../../cluster-node/contract/configuration.ts';
-import type { Entry, FaultySlot, PeerMessage, PromiseMessage } from '../../../cluster-node/contract/peer.ts';
+} from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type {
+  Entry,
+  FaultySlot,
+  PeerMessage,
+  PromiseMessage,
+} from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreEvent, CoreStatus, DurableRecord, RecoveredState } from '../../../cluster-node/paxos/interface.ts';
 
 const decoder = new TextDecoder();

@@ -2,11 +2,15 @@
  * The cluster of a scenario: real cores over the product's log in memory, with a network and a clock that move only as the
  * script says. It tells what happens, one line each, and stops at two values for one slot.
  */
-import type { MemberSlot, Slot } from '../../../cluster-node/contract/ballot.ts';
-import type { PeerMessage } from '../../../cluster-node/contract/peer.ts';
+import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import type { Effect, Input } from '../../../cluster-node/paxos/interface.ts';
 import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
-import { type Parcel, SteppedCluster, TICK_MS } from '../../../cluster-node/simulator/under-test/stepped-cluster.ts';
+import {
+  type Parcel,
+  SteppedCluster,
+  TICK_MS,
+} from '../../../cluster-node/programs/simulator/under-test/stepped-cluster.ts';
 import type { LogDisk } from '../../simulation/log-disk.ts';
 import type { ClusterLine } from './language.ts';
 import { isHeartbeat, messageWords } from './narration.ts';

@@ -1,14 +1,14 @@
 /** One node of a scenario: the product's log over bytes in memory, and a machine that remembers what it applied. */
-import { Random } from '../../../cluster-node/basics/random.ts';
-import type { MemberSlot, Slot } from '../../../cluster-node/contract/ballot.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
-} from '../../../cluster-node/contract/configuration.ts';
-import type { Entry } from '../../../cluster-node/contract/peer.ts';
+} from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Entry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreEvent, CoreStatus, Effect, Input } from '../../../cluster-node/paxos/interface.ts';
-import { exampleMember } from '../../../cluster-node/simulator/example-member.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { checkBirth } from '../../../cluster-node/storage/birth.ts';
 import { LogDisk } from '../../simulation/log-disk.ts';
 import { readLog } from '../../simulation/simulated-disk.ts';

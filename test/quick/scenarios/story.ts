@@ -2,7 +2,7 @@
  * What happened, line by line. Nodes that do the same, one after the other, are told of together: when node 3 does all that
  * node 2 has just done, in the same words, each line names both.
  */
-import type { MemberSlot } from '../../../cluster-node/contract/ballot.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 
 /** What one node, or several alike, did before another one did something. */
 interface Run {

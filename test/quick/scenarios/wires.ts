@@ -1,6 +1,6 @@
 /** Who can reach whom, and what waits on the way. Delivery itself is the cluster's. */
-import type { MemberSlot } from '../../../cluster-node/contract/ballot.ts';
-import type { Parcel } from '../../../cluster-node/simulator/under-test/stepped-cluster.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Parcel } from '../../../cluster-node/programs/simulator/under-test/stepped-cluster.ts';
 import { isHeartbeat } from './narration.ts';
 
 export type Fate = 'arrives' | 'waits' | 'lost';

@@ -6,8 +6,8 @@
 import { randomInt } from 'node:crypto';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Random } from '../../../cluster-node/basics/random.ts';
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Diagnosis } from '../../../electron/contract/diagnoses.ts';
 import { clientApiLeaf, issue } from '../../../electron/engine/state/certificates/certificates.ts';
 import { serveConsole } from '../../../electron/serve/serve.ts';

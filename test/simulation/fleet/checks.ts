@@ -1,6 +1,6 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
 import { readFileSync } from 'node:fs';
-import { hasServed, parseGenerationId, supersedes } from '../../../cluster-node/contract/generation.ts';
+import { hasServed, parseGenerationId, supersedes } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { type Holding, holdingsOf } from './holdings.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';

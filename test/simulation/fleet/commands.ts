@@ -1,5 +1,5 @@
 /** What operators choose from. Actions are drawn from the console's offers. Any other change is one row here. */
-import type { Random } from '../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Offer } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { restoreToMoments } from './moment-opening.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createRouterClient, os } from '@orpc/server';
 import { pino } from 'pino';
-import { VERSION } from '../../../cluster-node/basics/version.ts';
+import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
 import type { Operation } from '../../../electron/contract/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
 import { clusterFileHandlers } from '../../../electron/engine/changes/cluster-file/cluster-file-calls.ts';

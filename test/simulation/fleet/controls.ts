@@ -3,10 +3,10 @@
  * harm of each by itself. Where several guards cover one another, a control switches all of them off.
  */
 
-import { isMajority } from '../../../cluster-node/contract/configuration.ts';
-import { quorumOf } from '../../../cluster-node/judgement/quorum.ts';
-import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts';
-import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quorum.ts';
+import { isMajority } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { quorumOf } from '../../../cluster-node/shared/judgement/quorum.ts';
+import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
+import { FormerQuorum } from '../../../cluster-node/server/members/former-quorum.ts';
 import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
 import { fenceData } from '../../../electron/engine/changes/generations/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';

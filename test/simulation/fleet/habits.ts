@@ -2,7 +2,7 @@
  * Swarm testing: each seed favours a few commands and mishaps, and leaves others out. With one mixture for all seeds,
  * frequent mishaps would hide what takes a calm moment, or the same two commands in a row.
  */
-import type { Random } from '../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { narrowed, type Theme } from './commands.ts';
 
 export type Habits = ReturnType<typeof drawHabits>;

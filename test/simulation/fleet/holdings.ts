@@ -1,8 +1,8 @@
 /** What the hosts within the consoles' reach hold, read from their files and processes. No code of a recovery takes part. */
 import { posix } from 'node:path';
-import { RangeRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
-import { parseGenerationId } from '../../../cluster-node/contract/generation.ts';
-import { KeyValueMachine } from '../../../cluster-node/machine/machine.ts';
+import { RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { parseGenerationId } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { jsonAt } from './node/data-folder.ts';
 import { LOG_FILE, LogContent } from './node/log-file.ts';
 import { type Files, textAt } from './node/machine.ts';

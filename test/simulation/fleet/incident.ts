@@ -3,12 +3,12 @@
  * Status, incident and alert must all tell what the writer has seen.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Alerter } from '../../../cluster-node/alerts/alerter.ts';
-import { undelivered } from '../../../cluster-node/alerts/courier.ts';
-import { itemOf } from '../../../cluster-node/alerts/message.ts';
-import { vitalsOf } from '../../../cluster-node/alerts/report.ts';
-import { isOutage } from '../../../cluster-node/contract/conditions.ts';
-import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
+import { Alerter } from '../../../cluster-node/services/alerts/alerter.ts';
+import { undelivered } from '../../../cluster-node/services/alerts/courier.ts';
+import { itemOf } from '../../../cluster-node/services/alerts/message.ts';
+import { vitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import { isOutage } from '../../../cluster-node/shared/contract/common/conditions.ts';
+import { ClusterTrend } from '../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
 import { IncidentLog } from '../../../electron/engine/incidents/tracking/pure/incident-log.ts';
 import { lookAt } from '../../../electron/engine/incidents/tracking/pure/troubles.ts';

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Checks } from './checks.ts';
 import { type Theme, themeOf } from './commands.ts';
 import { FLEET_CONTROLS } from './controls.ts';

@@ -1,7 +1,7 @@
 /** What a console would ask of its own computer, answered without real time, and without repeating costly work. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { replay } from '../../../cluster-node/inspect/replay/replay.ts';
+import { replay } from '../../../cluster-node/programs/inspect/replay/replay.ts';
 import { build } from '../../../electron/engine/changes/data-folders/salvage.ts';
 import { runReplay } from '../../../electron/engine/changes/restore/moment/replay-process.ts';
 import { loginHere } from '../../../electron/engine/state/audit/this-console.ts';

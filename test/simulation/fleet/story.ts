@@ -1,5 +1,5 @@
 /** What happens in one seed, in words and in figures, and the first promise that is broken. */
-import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 
 export type Invariant =
   | 'acknowledged writes are kept'

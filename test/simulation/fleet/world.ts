@@ -1,8 +1,8 @@
 /** The hosts, their nodes and clients, and what befalls them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import { type Configuration, votersOf } from '../../../cluster-node/contract/configuration.ts';
-import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { type Configuration, votersOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { NewHost } from '../../../electron/contract/model.ts';
 import { type AgentChannel, changingCalls } from '../../../electron/engine/hosts/agents/agent-link.ts';
 import type { AgentTarget } from '../../../electron/engine/hosts/agents/agent-session.ts';

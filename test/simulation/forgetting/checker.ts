@@ -1,6 +1,6 @@
 /** What must hold although disks forget. It reads the nodes' real logs, never their checksums. */
-import { majorityOf } from '../../../cluster-node/contract/configuration.ts';
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import { majorityOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import type { Link } from './network.ts';
 import type { ComparedNode } from './node.ts';
 

@@ -1,5 +1,5 @@
 /** Known bugs of the comparison of logs and of the watch over disks, each of which the simulation must catch. */
-import type { LogReport } from '../../../cluster-node/contract/log-report.ts';
+import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 
 export interface ForgettingControl {
   /** What a node makes of a report. */

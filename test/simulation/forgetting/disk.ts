@@ -1,6 +1,6 @@
 /** A disk in memory that can forget records which it has confirmed. */
 import type { DurableRecord } from '../../../cluster-node/paxos/interface.ts';
-import { MemoryDisk } from '../../../cluster-node/simulator/memory-disk.ts';
+import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 
 export class ForgetfulDisk extends MemoryDisk {
   readonly #records: DurableRecord[] = [];

@@ -2,12 +2,12 @@
  * Connections as the product has them: one for each direction, in order, with a hello that tells the length of the log.
  * A partition drops messages and leaves the connection up, so that no new hello helps.
  */
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../../cluster-node/contract/ballot.ts';
-import type { LogReport } from '../../../cluster-node/contract/log-report.ts';
-import type { PeerMessage } from '../../../cluster-node/contract/peer.ts';
-import { ToldLength } from '../../../cluster-node/peer/told-length.ts';
-import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
+import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
+import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { ForgettingControl } from './controls.ts';
 import type { ComparedNode } from './node.ts';
 

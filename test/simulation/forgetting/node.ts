@@ -1,20 +1,20 @@
 /** A node with the product's core, machine, comparison of logs and gate for clients, on a disk that may forget. */
-import type { MemberSlot, Slot } from '../../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../../cluster-node/contract/configuration.ts';
-import type { LogReport } from '../../../cluster-node/contract/log-report.ts';
-import type { Entry, PeerMessage } from '../../../cluster-node/contract/peer.ts';
-import { PutRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
-import { encodeCommand } from '../../../cluster-node/machine/command.ts';
-import { KeyValueMachine } from '../../../cluster-node/machine/machine.ts';
+import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { LogReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
+import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { encodeCommand } from '../../../cluster-node/kv/command.ts';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import type { Effect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/runtime/birth/create-core.ts';
-import { ServingGate } from '../../../cluster-node/runtime/clients/serving-gate.ts';
-import { Checksums } from '../../../cluster-node/runtime/state/checksums.ts';
-import { LogComparison } from '../../../cluster-node/runtime/state/log-comparison.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/simulator/runtime.ts';
-import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
-import { Strain } from '../../../cluster-node/simulator/strain.ts';
+import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
+import { ServingGate } from '../../../cluster-node/server/clients/serving-gate.ts';
+import { Checksums } from '../../../cluster-node/server/state/checksums.ts';
+import { LogComparison } from '../../../cluster-node/server/state/log-comparison.ts';
+import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
+import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { ForgettingControl } from './controls.ts';
 import { ForgetfulDisk } from './disk.ts';
 

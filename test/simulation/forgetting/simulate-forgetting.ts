@@ -3,11 +3,11 @@
  * last records, and the nodes that still have them are away while the others go on, or stay idle. At last all meet again.
  * In a quarter of the seeds the disk is honest, and nobody may raise an alarm.
  */
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import { firstConfiguration, majorityOf } from '../../../cluster-node/contract/configuration.ts';
-import { exampleMember } from '../../../cluster-node/simulator/example-member.ts';
-import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { firstConfiguration, majorityOf } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import type { StoryOutcome } from '../stories.ts';
 import { Checker } from './checker.ts';
 import { CORRECT_COMPARISON, type ForgettingControl } from './controls.ts';

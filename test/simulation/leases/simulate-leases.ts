@@ -2,8 +2,8 @@
  * Locks under leaders that never last as long as a lease: they hand over, or are killed and restart. A lease must last its
  * time, and must end soon after it.
  */
-import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import { CORRECT, type Control } from '../controls.ts';
 import { LEASE_TIMES } from '../locks.ts';
 import { SeededNode } from '../node.ts';

@@ -1,7 +1,7 @@
 /** Previews and runs one change after the other on a simulated fleet in which nothing goes wrong. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
 import type { Step, AnyWork } from '../../../electron/engine/changes/runner/change.ts';
 import { runSteps } from '../../../electron/engine/changes/runner/run-steps.ts';

@@ -1,5 +1,5 @@
 /** Known bugs of a recovery and of the fence around it, each of which the simulation must catch. */
-import { supersedes } from '../../../cluster-node/contract/generation.ts';
+import { supersedes } from '../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 
 type Survey = SalvagedDisk['survey'];

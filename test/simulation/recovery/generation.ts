@@ -1,9 +1,13 @@
 /** One generation of a simulated cluster, seen from outside: what its acceptors have made durable, and so chosen. */
-import type { Ballot, MemberSlot, Slot } from '../../../cluster-node/contract/ballot.ts';
-import { type Configuration, firstConfiguration, majorityOf } from '../../../cluster-node/contract/configuration.ts';
-import type { Entry } from '../../../cluster-node/contract/peer.ts';
-import { exampleMember } from '../../../cluster-node/simulator/example-member.ts';
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import type { Ballot, MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  firstConfiguration,
+  majorityOf,
+} from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Entry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 
 export class SimulatedGeneration {
   readonly id: string;

@@ -1,5 +1,5 @@
 /** Compares what a recovery keeps, and what its account says, with what the lost generation really chose. */
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import type { SalvagedDisk, SalvagePlan } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import { isSame, type SimulatedGeneration } from './generation.ts';
 import type { GenerationNode } from './node.ts';

@@ -1,15 +1,15 @@
 /** A node of one generation: the real core on a disk in memory, which a recovery can read. */
-import type { MemberSlot, Slot } from '../../../cluster-node/contract/ballot.ts';
-import type { Entry, PeerMessage } from '../../../cluster-node/contract/peer.ts';
-import { addSlot } from '../../../cluster-node/contract/salvage.ts';
+import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { addSlot } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import type { DurableRecord, Effect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/runtime/birth/create-core.ts';
-import { encodeWrite } from '../../../cluster-node/simulator/decided-log.ts';
-import { MemoryDisk } from '../../../cluster-node/simulator/memory-disk.ts';
-import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/simulator/runtime.ts';
-import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
-import { Strain } from '../../../cluster-node/simulator/strain.ts';
+import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
+import { encodeWrite } from '../../../cluster-node/programs/simulator/decided-log.ts';
+import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
+import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';
+import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
 import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import type { SimulatedGeneration } from './generation.ts';
 

@@ -3,12 +3,12 @@
  * and still serving. The others are recovered with the product's plan. Afterwards former members restart, links come
  * and go, and the console reaches their hosts, all at random, while clients write through every node that runs.
  */
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import type { MemberSlot } from '../../../cluster-node/contract/ballot.ts';
-import { generationIdOf, nextGeneration } from '../../../cluster-node/contract/generation.ts';
-import type { PeerMessage } from '../../../cluster-node/contract/peer.ts';
-import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
-import { Violation } from '../../../cluster-node/simulator/violation.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { generationIdOf, nextGeneration } from '../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
+import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';
 import { planSalvage } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import { CORRECT_RECOVERY, type RecoveryControl } from './controls.ts';
 import { SimulatedGeneration } from './generation.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hostLayout, nodeLayout } from '../../../cluster-node/contract/host-layout.ts';
+import { hostLayout, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { until } from '../../fixtures/until.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { HostHome, standInRelease } from './host-home.ts';

@@ -3,8 +3,11 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hostLayout, nodeLayout } from '../../../cluster-node/contract/host-layout.ts';
-import { type ProcessIdentity, processIdentitySchema } from '../../../cluster-node/supervisor/process-identity.ts';
+import { hostLayout, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  type ProcessIdentity,
+  processIdentitySchema,
+} from '../../../cluster-node/programs/supervisor/process-identity.ts';
 import { testProgram } from '../../fixtures/built.ts';
 import { until } from '../../fixtures/until.ts';
 import { AgentClient } from '../../fixtures/agent/agent-client.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { nodeLayout } from '../../../cluster-node/contract/host-layout.ts';
-import { isStopped } from '../../../cluster-node/supervisor/process-identity.ts';
+import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { isStopped } from '../../../cluster-node/programs/supervisor/process-identity.ts';
 import { until } from '../../fixtures/until.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { HostHome } from './host-home.ts';

@@ -2,10 +2,10 @@
 import { copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
-import type { FaultOf } from '../../../cluster-node/contract/fault.ts';
-import { hostLayout, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
-import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
+import type { NodeEvent } from '../../../cluster-node/shared/contract/calls/admin.ts';
+import type { FaultOf } from '../../../cluster-node/shared/contract/faults/fault.ts';
+import { hostLayout, hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { desiredOfHost } from '../../../electron/engine/changes/install/plan/desired.ts';
 import {
   clientApiLeaf,

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { listenOn } from '../../../cluster-node/net/listen.ts';
+import { listenOn } from '../../../cluster-node/server/net/listen.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { AnyClient } from '../../fixtures/etcd/any-call.ts';

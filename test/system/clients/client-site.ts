@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
-import type { NodeConfig } from '../../../cluster-node/contract/node-config.ts';
+import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { issue, operatorLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterTabs } from '../../../app/route/route.ts';
-import { AlarmRequest_AlarmAction, AlarmType } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { isBuilt, type RunningCommand, startSynod } from '../../fixtures/cli/synod.ts';
 import { expectQuick } from '../../fixtures/measured.ts';

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { labLayout } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { isBuilt } from '../../fixtures/cli/synod.ts';

@@ -8,7 +8,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
-import { type HostPlace, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { sshSession } from '../../../electron/engine/hosts/port/ssh-transport.ts';
 import { scriptFromStdin } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { ExecOptions } from '../../../electron/engine/hosts/ssh/command-run.ts';

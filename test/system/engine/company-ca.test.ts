@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import type { TrustChange } from '../../../electron/contract/cas.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';

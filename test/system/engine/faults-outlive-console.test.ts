@@ -6,21 +6,21 @@ import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { askNode } from '../../../cluster-node/agent/ask-node.ts';
-import { listFaults } from '../../../cluster-node/agent/faults.ts';
-import { type NodeFolder, openNodeFolder } from '../../../cluster-node/agent/node-folders.ts';
-import { Random } from '../../../cluster-node/basics/random.ts';
+import { askNode } from '../../../cluster-node/programs/agent/ask-node.ts';
+import { listFaults } from '../../../cluster-node/programs/agent/faults.ts';
+import { type NodeFolder, openNodeFolder } from '../../../cluster-node/programs/agent/node-folders.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
   canActIn,
   describeFault,
   faultKinds,
   faultSettings,
   type SettingName,
-} from '../../../cluster-node/contract/fault-kinds.ts';
-import { hostPlace, nodeLayout } from '../../../cluster-node/contract/host-layout.ts';
-import { findPause } from '../../../cluster-node/supervisor/pause-holder.ts';
-import { identify, signalProcess } from '../../../cluster-node/supervisor/process-identity.ts';
-import { findNode } from '../../../cluster-node/supervisor/run-records.ts';
+} from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { hostPlace, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import { findPause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
+import { identify, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
+import { findNode } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { bareNumber, bareUnit } from '../../../electron/contract/fault-forms.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { crashSeed, eventually, PATIENCE_MS } from '../../fixtures/crash/patience.ts';

@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { Fault } from '../../../cluster-node/contract/fault.ts';
+import type { Fault } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { type Action, actionSchema } from '../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
 import { isolate } from '../../../electron/contract/partitions.ts';

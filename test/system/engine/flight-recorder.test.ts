@@ -4,7 +4,7 @@ import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readRecording } from '../../../cluster-node/recorder/read.ts';
+import { readRecording } from '../../../cluster-node/monitoring/recorder/read.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { until } from '../../fixtures/until.ts';
 import {

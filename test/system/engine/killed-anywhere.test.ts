@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Random } from '../../../cluster-node/basics/random.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { freePort, hasSshd, type SshServer, startOpenSsh } from '../../fixtures/ssh/places.ts';
 import {

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { JournalBatch } from '../../../electron/contract/journal.ts';
 import type { ClusterView, Operation } from '../../../electron/contract/model.ts';

@@ -11,30 +11,30 @@ import { DrilledCluster } from './drilled-cluster.ts';
 const STOP_WRITES = new Set(['full-disks', 'power-cut']);
 
 const ANSWERS_BEFORE_SYNC: Sabotage = {
-  file: 'cluster-node/runtime/loop/core-loop.ts',
+  file: 'cluster-node/server/loop/core-loop.ts',
   instead: 'if (effect.afterDurable <= this.#durableUpTo)',
   put: "if (effect.message.kind === 'accepted' || effect.afterDurable <= this.#durableUpTo)",
 };
 
 /** A node that believes that it leads reads without asking a quorum. That is wrong only once it was replaced. */
 const LEADER_TRUSTS_ITSELF: Sabotage = {
-  file: 'cluster-node/runtime/clients/client-port.ts',
+  file: 'cluster-node/server/clients/client-port.ts',
   instead: 'this.#parts.pending.read(',
   put: "this.#parts.loop.status().role === 'leader' ? Promise.resolve() : this.#parts.pending.read(",
 };
 
 const WATCH_RESUMES_LATE: Sabotage = {
-  file: 'cluster-node/api/watch-service.ts',
+  file: 'cluster-node/server/api/watch-service.ts',
   instead: 'Number(request.startRevision)',
   put: 'Number(request.startRevision) + 1',
 };
 const LEASES_END_EARLY: Sabotage = {
-  file: 'cluster-node/runtime/clients/lease-clock.ts',
+  file: 'cluster-node/server/clients/lease-clock.ts',
   instead: 'ttl * 1000',
   put: 'ttl * 200',
 };
 const FAILS_OVER_SLOWLY: Sabotage = {
-  file: 'cluster-node/runtime/birth/create-core.ts',
+  file: 'cluster-node/server/birth/create-core.ts',
   instead: '    electionTimeoutMs,',
   put: '    electionTimeoutMs: 5 * electionTimeoutMs,',
 };

@@ -1,5 +1,5 @@
 /** One random request to one endpoint, with an answer that can be compared. */
-import * as pb from '../../../cluster-node/contract/etcd/rpc.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdCallError } from '../../../electron/engine/hosts/etcd/call-error.ts';
 import type { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import type { AnyRequest } from '../../fixtures/etcd/random-requests.ts';

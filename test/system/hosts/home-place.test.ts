@@ -1,6 +1,6 @@
 /** Nodes below a login's home on a real Debian host: with and without a systemd of the login's own. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { until } from '../../fixtures/until.ts';
 import type { LabHost } from '../../lab/host.ts';

@@ -5,8 +5,13 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type HostPlace, type NodePlace, nodeLayout, SYSTEM_USER } from '../../../cluster-node/contract/host-layout.ts';
-import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
+import {
+  type HostPlace,
+  type NodePlace,
+  nodeLayout,
+  SYSTEM_USER,
+} from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { unitOf } from '../../../electron/engine/changes/install/plan/unit.ts';
 import {
   clientApiLeaf,

@@ -4,8 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import { canActIn, describeFault, faultKinds, type SettingName } from '../../../cluster-node/contract/fault-kinds.ts';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
+import {
+  canActIn,
+  describeFault,
+  faultKinds,
+  type SettingName,
+} from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { startEngine } from '../../fixtures/engine/engine-under-test.ts';
 import { killWhen } from '../../fixtures/engine/kill-engine.ts';

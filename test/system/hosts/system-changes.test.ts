@@ -6,7 +6,7 @@
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../../cluster-node/basics/random.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';

@@ -1,7 +1,7 @@
 /** Nodes that the host's systemd keeps, on a real Debian host: started, watched, left down, started again, removed. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
-import type { LogPageRequest } from '../../../cluster-node/contract/log-page.ts';
+import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { LogPageRequest } from '../../../cluster-node/shared/contract/calls/log-page.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
 import { until } from '../../fixtures/until.ts';
 import type { LabHost } from '../../lab/host.ts';

@@ -1,7 +1,7 @@
 /** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { MAX_STREAMS } from '../../../cluster-node/api/http2/connection.ts';
-import { errorCode, flag, frameType, PREFACE } from '../../../cluster-node/api/http2/wire.ts';
+import { MAX_STREAMS } from '../../../cluster-node/server/api/http2/connection.ts';
+import { errorCode, flag, frameType, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, RawClient, requestBlock, settings, uint32s } from './raw-client.ts';

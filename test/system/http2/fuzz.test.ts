@@ -4,17 +4,17 @@
  */
 import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import { ByteBudget } from '../../../cluster-node/api/byte-budget.ts';
-import { countCalls } from '../../../cluster-node/api/call-counting.ts';
-import { Caller } from '../../../cluster-node/api/caller.ts';
-import type { Conversation, Speaker } from '../../../cluster-node/api/grpc-conversation.ts';
-import { frame as grpcFrame } from '../../../cluster-node/api/grpc-frame.ts';
-import { type GrpcService, serveGrpc } from '../../../cluster-node/api/grpc-server.ts';
-import { headerBlock } from '../../../cluster-node/api/http2/header-block.ts';
-import { frameType, MAX_FRAME_BYTES, PREFACE } from '../../../cluster-node/api/http2/wire.ts';
-import { OpenConversations } from '../../../cluster-node/api/open-conversations.ts';
-import { TalkTime, Turns } from '../../../cluster-node/api/turns.ts';
-import { Tokens } from '../../../cluster-node/api/tokens.ts';
+import { ByteBudget } from '../../../cluster-node/server/api/byte-budget.ts';
+import { countCalls } from '../../../cluster-node/server/api/call-counting.ts';
+import { Caller } from '../../../cluster-node/server/api/caller.ts';
+import type { Conversation, Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
+import { frame as grpcFrame } from '../../../cluster-node/server/api/grpc-frame.ts';
+import { type GrpcService, serveGrpc } from '../../../cluster-node/server/api/grpc-server.ts';
+import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { frameType, MAX_FRAME_BYTES, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import { OpenConversations } from '../../../cluster-node/server/api/open-conversations.ts';
+import { TalkTime, Turns } from '../../../cluster-node/server/api/turns.ts';
+import { Tokens } from '../../../cluster-node/server/api/tokens.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { Random } from '../../fixtures/etcd/random-requests.ts';
 import { until } from '../../fixtures/until.ts';

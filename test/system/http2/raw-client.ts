@@ -1,7 +1,7 @@
 /** A client that sends whatever bytes it is told to and keeps the frames that come back. */
 import { connect, type Socket } from 'node:net';
-import { headerBlock } from '../../../cluster-node/api/http2/header-block.ts';
-import { FRAME_HEAD_BYTES, type Frame, flag, frameType, PREFACE } from '../../../cluster-node/api/http2/wire.ts';
+import { headerBlock } from '../../../cluster-node/server/api/http2/header-block.ts';
+import { FRAME_HEAD_BYTES, type Frame, flag, frameType, PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
 import { until } from '../../fixtures/until.ts';
 
 export const requestBlock = headerBlock({ ':method': 'POST', ':scheme': 'http', ':path': '/echo' });

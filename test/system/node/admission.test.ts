@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { admission } from '../../../cluster-node/api/admission.ts';
-import { commonNameOf } from '../../../cluster-node/api/caller.ts';
-import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
-import { CurrentTls, createTlsServer } from '../../../cluster-node/net/current-tls.ts';
+import { admission } from '../../../cluster-node/server/api/admission.ts';
+import { commonNameOf } from '../../../cluster-node/server/api/caller.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
+import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
 import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-admission-'));

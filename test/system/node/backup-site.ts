@@ -4,9 +4,9 @@ import { chmodSync, chownSync, copyFileSync, mkdirSync, renameSync, writeFileSyn
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { onTestFinished } from 'vitest';
-import type { BackupSettings } from '../../../cluster-node/contract/backups.ts';
-import type { ConfigurationChange } from '../../../cluster-node/contract/configuration.ts';
-import { dutiesText } from '../../../cluster-node/contract/duties.ts';
+import type { BackupSettings } from '../../../cluster-node/shared/contract/services/backups.ts';
+import type { ConfigurationChange } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { backupsViewOf } from '../../../electron/engine/monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import { nodeBundle } from '../../fixtures/built.ts';

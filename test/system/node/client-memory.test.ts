@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { frame } from '../../../cluster-node/api/grpc-frame.ts';
-import { PutRequest, RangeRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
+import { frame } from '../../../cluster-node/server/api/grpc-frame.ts';
+import { PutRequest, RangeRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 
 // Real processes on a machine that may be busy.

@@ -16,7 +16,7 @@ import {
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
+import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { askSocket, createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 
 // Real processes on a machine that may be busy.

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
-import { OutboundLink } from '../../../cluster-node/peer/outbound-link.ts';
-import { ToldLength } from '../../../cluster-node/peer/told-length.ts';
+import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
+import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
 import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 
 const member = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };

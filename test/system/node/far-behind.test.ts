@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { surveyDisk } from '../../../cluster-node/inspect/salvage/survey.ts';
+import { surveyDisk } from '../../../cluster-node/programs/inspect/salvage/survey.ts';
 import { measured } from '../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

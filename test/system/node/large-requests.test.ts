@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MOST_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-settings.ts';
-import * as pb from '../../../cluster-node/contract/etcd/rpc.ts';
+import { MOST_REQUEST_BYTES } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { BEFORE_LARGE_WRITES, releasedBundle, hasReleased } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';

@@ -2,11 +2,11 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import type { LinkFlaw } from '../../../cluster-node/contract/recording.ts';
-import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
-import { OutboundLink } from '../../../cluster-node/peer/outbound-link.ts';
-import { smallPacketsPass } from '../../../cluster-node/peer/small-packets.ts';
-import { ToldLength } from '../../../cluster-node/peer/told-length.ts';
+import type { LinkFlaw } from '../../../cluster-node/shared/contract/calls/recording.ts';
+import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
+import { smallPacketsPass } from '../../../cluster-node/server/peer/small-packets.ts';
+import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
 import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 
 const host = '127.0.0.1';

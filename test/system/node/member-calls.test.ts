@@ -1,6 +1,6 @@
 /** etcdctl changes the members of real nodes, whichever of them it asks. */
 import { afterEach, expect, test } from 'vitest';
-import { memberIdOf } from '../../../cluster-node/api/identity.ts';
+import { memberIdOf } from '../../../cluster-node/server/api/identity.ts';
 import { etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';

@@ -5,7 +5,7 @@ import {
   CompactionResponse,
   DeleteRangeRequest,
   DeleteRangeResponse,
-} from '../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 

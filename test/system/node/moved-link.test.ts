@@ -2,9 +2,9 @@
 import { createServer, type Server } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
-import { OutboundLink } from '../../../cluster-node/peer/outbound-link.ts';
-import { ToldLength } from '../../../cluster-node/peer/told-length.ts';
+import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
+import { ToldLength } from '../../../cluster-node/server/peer/told-length.ts';
 import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 
 const servers: Server[] = [];

@@ -2,11 +2,16 @@
 import { connect } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
-import { decodeFrame, encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
-import { FrameSplitter } from '../../../cluster-node/peer/frame-splitter.ts';
-import type { PeerTls } from '../../../cluster-node/peer/identity.ts';
-import { InboundServer } from '../../../cluster-node/peer/inbound-server.ts';
+import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import {
+  decodeFrame,
+  encodeFrame,
+  type Hello,
+  PEER_PROTOCOL_VERSION,
+} from '../../../cluster-node/server/peer/codec.ts';
+import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
+import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
+import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
 import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';

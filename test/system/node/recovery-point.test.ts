@@ -6,7 +6,7 @@ import { chmodSync, globSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Random } from '../../../cluster-node/basics/random.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import { crashSeed } from '../../fixtures/crash/patience.ts';
 import {
   buildResources,

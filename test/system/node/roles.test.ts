@@ -1,7 +1,7 @@
 /** Who counts and who does not: learners, removed members, and quorums of other sizes, on real processes. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { ConfigurationChange } from '../../../cluster-node/contract/configuration.ts';
+import type { ConfigurationChange } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

@@ -1,6 +1,6 @@
 /** A disk that changes decided entries while their node runs, which a peer that was away needs. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
+import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { inspect, rot } from '../../fixtures/data-folder.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 

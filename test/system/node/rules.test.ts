@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { failuresIn, outcomeNames } from '../../../cluster-node/contract/client-calls.ts';
-import { runbookSchema } from '../../../cluster-node/contract/runbooks.ts';
+import { failuresIn, outcomeNames } from '../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { runbookSchema } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 
 const path = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
 const rules = readFileSync(path, 'utf8');

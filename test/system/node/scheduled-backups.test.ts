@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { backupName } from '../../../cluster-node/contract/backups.ts';
-import { dutiesText } from '../../../cluster-node/contract/duties.ts';
+import { backupName } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { dutiesText } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { decrypt, encryptingTo } from '../../../electron/engine/changes/backup/age.ts';
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';

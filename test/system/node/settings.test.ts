@@ -1,6 +1,6 @@
 /** Real nodes with a cluster's settings: automatic compaction, the quota, and the port for metrics. */
 import { afterEach, expect, test, vi } from 'vitest';
-import * as pb from '../../../cluster-node/contract/etcd/rpc.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';

@@ -2,12 +2,16 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
-import { type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
-import type { PeerTls } from '../../../cluster-node/peer/identity.ts';
-import { InboundServer } from '../../../cluster-node/peer/inbound-server.ts';
-import { fetchSnapshot, SnapshotFetchError, type SnapshotSink } from '../../../cluster-node/peer/snapshot-client.ts';
-import { type SnapshotFile, serveSnapshot } from '../../../cluster-node/peer/snapshot-server.ts';
+import type { MemberAddress } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
+import type { PeerTls } from '../../../cluster-node/server/peer/identity.ts';
+import { InboundServer } from '../../../cluster-node/server/peer/inbound-server.ts';
+import {
+  fetchSnapshot,
+  SnapshotFetchError,
+  type SnapshotSink,
+} from '../../../cluster-node/server/peer/snapshot-client.ts';
+import { type SnapshotFile, serveSnapshot } from '../../../cluster-node/server/peer/snapshot-server.ts';
 import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 

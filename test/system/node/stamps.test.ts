@@ -1,6 +1,6 @@
 /** Times and authors on real nodes, written by etcdctl. */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { issue, userLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
 import { endpointOf } from '../../../electron/engine/state/store/records.ts';

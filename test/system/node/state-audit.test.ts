@@ -5,9 +5,9 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { memberIdOf } from '../../../cluster-node/api/identity.ts';
-import { AlarmType } from '../../../cluster-node/contract/etcd/rpc.ts';
-import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
+import { memberIdOf } from '../../../cluster-node/server/api/identity.ts';
+import { AlarmType } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { buildNodeBundle } from '../../fixtures/node-bundle.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -16,7 +16,7 @@ import { until } from '../../fixtures/until.ts';
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 
 const SABOTAGE = {
-  file: 'cluster-node/machine/store.ts',
+  file: 'cluster-node/kv/store.ts',
   instead: '    this.#noteChange(ref, ref);\n  }',
   put: `    this.#noteChange(ref, ref);
     if (Buffer.from(key).toString() === 'poisoned') this.versions.value(ref)[0] ^= 1;

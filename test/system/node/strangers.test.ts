@@ -10,8 +10,8 @@ import {
   type Frame,
   type Hello,
   PEER_PROTOCOL_VERSION,
-} from '../../../cluster-node/peer/codec.ts';
-import { FrameSplitter } from '../../../cluster-node/peer/frame-splitter.ts';
+} from '../../../cluster-node/server/peer/codec.ts';
+import { FrameSplitter } from '../../../cluster-node/server/peer/frame-splitter.ts';
 import {
   createAuthority,
   issue,

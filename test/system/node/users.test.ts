@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
 import { base64, enableAuth } from '../../fixtures/etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../../fixtures/etcd/node-clients.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';

@@ -1,6 +1,6 @@
 /** Watchers and leases of three real nodes, whose leader is killed. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import * as pb from '../../../cluster-node/contract/etcd/rpc.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { creation, keepAlive, watch } from '../../fixtures/conversation.ts';
 import { createTestCluster, type TestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

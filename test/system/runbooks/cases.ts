@@ -2,9 +2,9 @@
 import { closeSync, cpSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
-import { KNOWN_DISKS_FILE } from '../../../cluster-node/contract/host-layout.ts';
-import type { Runbook } from '../../../cluster-node/contract/runbooks.ts';
+import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { KNOWN_DISKS_FILE } from '../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { root } from '../../fixtures/cli/synod.ts';

@@ -1,7 +1,7 @@
 /** Each runbook is followed on a cluster that has its trouble: every command as written, then a client's write and read. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Runbook } from '../../../cluster-node/contract/runbooks.ts';
+import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { until } from '../../fixtures/until.ts';
 import { cases, type Testbed } from './cases.ts';

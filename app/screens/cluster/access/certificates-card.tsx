@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from '../../../../electron/contract/access.ts';
 import { certificateStates } from '../../../../electron/contract/access-words.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';

@@ -1,7 +1,7 @@
 /** What a client needs to connect: endpoints, and the files of the common certificate or of a user's. */
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import { type Access, etcdctlCall } from '../../../../electron/contract/client-call.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';

@@ -1,6 +1,6 @@
 /** The form of each change of users, roles and authentication. */
 import { type ReactNode, useState } from 'react';
-import { clientName } from '../../../../cluster-node/contract/client-calls.ts';
+import { clientName } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   type AccessChange,
   type AccessState,

@@ -1,6 +1,6 @@
 /** The columns of both lists of backups. */
 import type { ReactNode } from 'react';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedBackup } from '../../../../electron/contract/backup.ts';
 import type { ScheduledBackup } from '../../../../electron/contract/scheduled-backups.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';

@@ -1,5 +1,5 @@
 /** What the store alone can restore, and what a loss of all hosts would cost. */
-import { firstSecondOf, type Restorable } from '../../../../cluster-node/contract/periods.ts';
+import { firstSecondOf, type Restorable } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   couldSendLog,

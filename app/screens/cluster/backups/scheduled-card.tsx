@@ -1,6 +1,6 @@
 /** The backups that a cluster's nodes take by themselves. */
 import { useState } from 'react';
-import { backupStoreSchema, locationOf } from '../../../../cluster-node/contract/backups.ts';
+import { backupStoreSchema, locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {

@@ -1,7 +1,7 @@
 /** The data that restores and recoveries have set aside on the hosts: go back to it, or delete it. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';

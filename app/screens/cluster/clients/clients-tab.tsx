@@ -6,8 +6,8 @@ import {
   failuresIn,
   RECENT_CALLS_MS,
   totalOf,
-} from '../../../../cluster-node/contract/client-calls.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type ClientTable,
   firstOf,

@@ -2,8 +2,8 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { History, Pencil, Trash2 } from 'lucide-react';
 import { useState } from 'react';
-import type { KeyVersion } from '../../../../cluster-node/contract/inspection.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { KeyVersion } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
 import type { ChangedCluster } from '../../../actions/change-dialog.tsx';
 import { linkToLease } from '../../../route/data-places.ts';

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, Folder, RotateCw } from 'lucide-react';
 import { type ComponentProps, type ReactNode, useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { KeySizes } from '../../../../electron/contract/key-search.ts';
 import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../route/data-places.ts';

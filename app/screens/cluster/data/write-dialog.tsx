@@ -1,7 +1,7 @@
 /** Creates or changes a key. It overwrites only the revision that the operator has seen. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';

@@ -2,7 +2,7 @@
 
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type DrillRun, verdictWords } from '../../../../electron/contract/drills.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';

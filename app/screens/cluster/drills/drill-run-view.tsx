@@ -1,7 +1,7 @@
 /** A drill while it runs, with what its clients see now, and then its verdict. */
 
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { OperationProgress } from '../../../actions/operation-progress.tsx';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';

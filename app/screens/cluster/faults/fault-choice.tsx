@@ -1,12 +1,12 @@
 /** Fields for the kind of a fault and its settings. */
-import { faultTitle } from '../../../../cluster-node/contract/fault.ts';
+import { faultTitle } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   describeFault,
   type FaultKindName,
   faultKinds,
   faultSettings,
   type SettingName,
-} from '../../../../cluster-node/contract/fault-kinds.ts';
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../../electron/contract/actions.ts';
 import {
   bareNumber,

@@ -1,7 +1,7 @@
 /** Selects links for a fault in a matrix. A graph and the consequences, which the engine computes, are shown while drawing. */
 import { useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
-import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { ConsequenceView } from '../../../actions/consequence-view.tsx';
 import { ask } from '../../../actions/requests.ts';

@@ -1,8 +1,13 @@
 /** Faults of processes, disks and clients: choose the kind, then click the nodes that get it. */
 import { type ReactNode, useState } from 'react';
-import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
-import { layerWords } from '../../../../cluster-node/contract/fault-description.ts';
-import { aboutFault, describeFault, faultTtl, layersOf } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import {
+  aboutFault,
+  describeFault,
+  faultTtl,
+  layersOf,
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { readClients } from '../../../../electron/contract/fault-forms.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { findTargetsIn, labelTargets } from '../../../../electron/contract/targets.ts';

@@ -3,7 +3,7 @@
  * quorum too: nodes that do not answer are shown as unknown.
  */
 import { memo, useState } from 'react';
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { AcceptorView, Judgement } from '../../../../electron/contract/slots.ts';
 import { moveTo } from '../../../route/router.ts';

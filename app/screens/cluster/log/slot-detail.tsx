@@ -3,9 +3,13 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { memo } from 'react';
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
-import type { ShownBytes, ShownOperation, ShownValue } from '../../../../cluster-node/contract/held-slots.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type {
+  ShownBytes,
+  ShownOperation,
+  ShownValue,
+} from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';

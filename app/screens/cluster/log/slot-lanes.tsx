@@ -3,7 +3,7 @@
  * of slots is wider than browsers can scroll, so wheel, drag and keys move the view instead.
  */
 import { type KeyboardEvent, memo, type PointerEvent, useEffect, useRef } from 'react';
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { AcceptorView, SlotRow, SlotRows } from '../../../../electron/contract/slots.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';

@@ -1,6 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
-import { isBroken, type PathState } from '../../../../cluster-node/contract/probes.ts';
-import { CONSOLE_SLOT } from '../../../../cluster-node/contract/client-service.ts';
+import { isBroken, type PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { CONSOLE_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { calls } from '../../../state/calls.ts';
 import { useEngineReached } from '../../../state/connection.ts';

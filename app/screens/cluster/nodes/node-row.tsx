@@ -1,6 +1,6 @@
 import { ChevronDown, Play } from 'lucide-react';
 import type { ReactNode } from 'react';
-import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { ask } from '../../../actions/requests.ts';
 import { fleet, useHosts } from '../../../live/fleet.ts';

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useEngineReached } from '../../../state/connection.ts';

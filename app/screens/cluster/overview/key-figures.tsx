@@ -1,5 +1,5 @@
 /** The five figures of a cluster. Each answers another question, so no two can contradict each other. */
-import { formatBytes, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
 import { type ClusterTab, formatRoute } from '../../../route/route.ts';

@@ -1,5 +1,5 @@
 /** One row for each node and its host. A figure is marked only if the engine has found it to be a trouble. */
-import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HealthReason } from '../../../../electron/contract/host-health.ts';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { useHosts } from '../../../live/fleet.ts';

@@ -1,6 +1,6 @@
 import { type ChangeEvent, type ReactNode, useState } from 'react';
-import { webhookFormats } from '../../../../cluster-node/contract/alert-settings.ts';
-import { alertAfterBounds } from '../../../../cluster-node/contract/alerts.ts';
+import { webhookFormats } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { alertAfterBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import { type AlertsView, formatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
 import {
   type AlertChange,

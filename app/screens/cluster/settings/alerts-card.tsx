@@ -1,7 +1,7 @@
 /** Where the nodes send alerts, what fires now, and the ways to change that. */
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
 import type { AlertTested } from '../../../../electron/contract/alerts.ts';
 import { deliveryAdvice } from '../../../../electron/contract/delivery-advice.ts';

@@ -1,6 +1,6 @@
 /** The dialogs that change a cluster's settings, and the one that applies them. */
 import { type ReactNode, useState } from 'react';
-import { timeoutBounds } from '../../../../cluster-node/contract/node-config.ts';
+import { timeoutBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { ConfigureRequest } from '../../../../electron/contract/clusters.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';

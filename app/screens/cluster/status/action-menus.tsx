@@ -1,6 +1,6 @@
 /** The menus in the head of a cluster's screen. Each action opens a preview first. */
 import { ChevronDown, Crown, EllipsisVertical, Scissors } from 'lucide-react';
-import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isolate } from '../../../../electron/contract/partitions.ts';
 import { ask } from '../../../actions/requests.ts';

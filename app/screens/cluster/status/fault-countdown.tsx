@@ -1,5 +1,5 @@
 import { Zap } from 'lucide-react';
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { Countdown } from '../../../ui/figures.tsx';

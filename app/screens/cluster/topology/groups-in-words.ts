@@ -1,5 +1,5 @@
 /** Describes which nodes hear each other. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { groupsTitle } from '../../../../electron/contract/partitions.ts';
 import { groupsOf } from './groups.ts';
 import type { LinkView } from './links.ts';

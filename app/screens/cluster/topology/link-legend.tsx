@@ -1,4 +1,4 @@
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { nodeNameOf } from '../node-name.ts';
 import { groupsInWords } from './groups-in-words.ts';

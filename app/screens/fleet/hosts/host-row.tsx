@@ -1,6 +1,6 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';

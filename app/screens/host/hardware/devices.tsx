@@ -6,7 +6,7 @@ import {
   layersBelow,
   layerStateInWords,
   layerStates,
-} from '../../../../cluster-node/contract/devices.ts';
+} from '../../../../cluster-node/shared/contract/host/devices.ts';
 import { cardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';

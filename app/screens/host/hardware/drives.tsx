@@ -1,7 +1,7 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';

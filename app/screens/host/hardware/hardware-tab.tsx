@@ -1,8 +1,8 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import type { Hardware } from '../../../../cluster-node/contract/hardware.ts';
-import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import type { Hardware } from '../../../../cluster-node/shared/contract/host/hardware.ts';
+import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { describeWatch, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { isUnsampled } from '../../../live/last-known.ts';

@@ -1,7 +1,7 @@
 /** All disks with their space, forecast and latency. */
 
 import type { ReactNode } from 'react';
-import { formatBytes, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Forecast, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';

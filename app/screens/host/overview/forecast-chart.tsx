@@ -1,5 +1,5 @@
 /** A chart of how full a disk was and will be. A default export, because it is loaded lazily. */
-import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
 import { diskSubject } from '../../../../electron/contract/metrics.ts';
 import { useRecording } from '../../../live/recording.ts';

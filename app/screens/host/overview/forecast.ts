@@ -1,6 +1,6 @@
 /** Describes when a disk will be full. */
 
-import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Forecast } from '../../../../electron/contract/host-health.ts';
 
 export interface ForecastWords {

@@ -1,5 +1,5 @@
 import { lazy, Suspense } from 'react';
-import { formatBytes, formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleet } from '../../../live/fleet.ts';

@@ -1,4 +1,4 @@
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { Age } from '../../../ui/figures.tsx';

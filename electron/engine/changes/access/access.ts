@@ -1,5 +1,5 @@
 /** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
-import { LISTED_ROWS } from '../../../../cluster-node/contract/traffic.ts';
+import { LISTED_ROWS } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { AccessOrder, AccessPreview, AccessQuestion, AccessState } from '../../../contract/access.ts';
 import type { TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -1,5 +1,5 @@
 /** Converts permissions between etcd's form and the contract's, and compares them. */
-import { Permission_Type as Type } from '../../../../cluster-node/contract/etcd/auth.ts';
+import { Permission_Type as Type } from '../../../../cluster-node/shared/contract/etcd/auth.ts';
 import type { Permission, Scope } from '../../../contract/access.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import { keyAfter, rangeOfPrefix } from '../../hosts/etcd/client.ts';

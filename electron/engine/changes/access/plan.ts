@@ -1,6 +1,6 @@
 /** Turns a wanted change of users, roles or authentication into steps, or into the reasons against it. Pure. */
-import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AccessChange, type Permission, ROOT } from '../../../contract/access.ts';
 import { permissionName, scopeName } from '../../../contract/access-words.ts';
 import { certificateUserSchema } from '../../../contract/clusters.ts';

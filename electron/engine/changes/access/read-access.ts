@@ -1,5 +1,5 @@
 /** Reads users and roles from a node. */
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { AccessState } from '../../../contract/access.ts';
 import { isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

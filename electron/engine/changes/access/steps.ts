@@ -1,5 +1,5 @@
 /** The single changes of users and roles: each with its words, its request, and its effect on the rules. */
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Permission, Scope } from '../../../contract/access.ts';
 import { permissionName, scopeName } from '../../../contract/access-words.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

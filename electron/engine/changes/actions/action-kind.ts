@@ -3,7 +3,7 @@
  * handles all kinds alike (preview, refusal, audit, display) uses only this interface.
  */
 
-import type { Fault } from '../../../../cluster-node/contract/fault.ts';
+import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Action, Consequence } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FoundAt } from '../../monitoring/faults/ledger.ts';

@@ -1,5 +1,5 @@
 /** A cluster for tests of planned stops. It reports what the test says, and time passes only in waits. */
-import type { TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-example.ts';

@@ -4,7 +4,7 @@
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
 
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Action, Consequence } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { Survival } from '../../../contract/survival.ts';

@@ -1,4 +1,4 @@
-import type { FaultLayer } from '../../../../cluster-node/contract/fault-description.ts';
+import type { FaultLayer } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import type { Consequence } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { Connectivity } from '../../monitoring/status/connectivity.ts';

@@ -1,6 +1,6 @@
 /** Hands leadership over to a chosen node. */
 
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../monitoring/status/connectivity.ts';

@@ -4,8 +4,8 @@
  * instead.
  */
 
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';

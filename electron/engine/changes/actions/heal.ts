@@ -1,5 +1,5 @@
 /** Ends faults before their deadline: a single fault, or all faults on all nodes. */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow, faultLinks, silentLinks } from '../../monitoring/status/connectivity.ts';

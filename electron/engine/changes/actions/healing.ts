@@ -4,8 +4,8 @@
  * links to carry messages again, and names the nodes for which they do not.
  */
 
-import type { ActiveFault, Link } from '../../../../cluster-node/contract/fault.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { isolate } from '../../../contract/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';

@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { ActiveFault, FaultLease } from '../../../../cluster-node/contract/fault.ts';
+import type { ActiveFault, FaultLease } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { isolate } from '../../../contract/partitions.ts';

@@ -3,9 +3,9 @@
  * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
  */
 
-import type { Fault, FaultLease } from '../../../../cluster-node/contract/fault.ts';
-import type { PacketAim } from '../../../../cluster-node/contract/fault-traffic.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { Fault, FaultLease } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { PacketAim } from '../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
 import { hostOf } from '../../monitoring/status/cluster-status.ts';

@@ -2,8 +2,8 @@
  * Starts, stops and restarts a node's service through the agent on its host. A call without an answer is not a
  * failure: the service's state afterwards decides.
  */
-import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ballotOf } from '../../../../cluster-node/contract/ballot.ts';
+import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';

@@ -1,6 +1,6 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
 
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consequence } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
 import { type ClusterStatus, conditionOf } from '../../monitoring/status/cluster-status.ts';

@@ -1,7 +1,7 @@
 /** Cuts links between nodes for a limited time. */
-import type { FaultOf, Link } from '../../../../cluster-node/contract/fault.ts';
-import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isolate } from '../../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';

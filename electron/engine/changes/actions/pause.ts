@@ -1,6 +1,6 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
-import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';

@@ -1,6 +1,6 @@
 /** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError } from '../../state/failures/failure.ts';

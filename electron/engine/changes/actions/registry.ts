@@ -1,7 +1,11 @@
 /** All kinds of actions. To add one, write its schema in the contract, its file in this folder, and a line below. */
 
-import type { Fault } from '../../../../cluster-node/contract/fault.ts';
-import { canActIn, describeFault, type FaultKindName } from '../../../../cluster-node/contract/fault-kinds.ts';
+import type { Fault } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import {
+  canActIn,
+  describeFault,
+  type FaultKindName,
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FoundAt } from '../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';

@@ -1,6 +1,6 @@
 /** What a planned stop does when the cluster is no longer as its preview showed it. */
 import { expect, it } from 'vitest';
-import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';

@@ -1,7 +1,7 @@
 /** Stores the keys of an adopted cluster in this console's state folder. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import type { FoundNode } from './found-on-host.ts';

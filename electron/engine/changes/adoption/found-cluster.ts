@@ -1,7 +1,7 @@
 /** Selects the valid record of a cluster from what the hosts have, and finds differences from it. Pure. */
 import * as z from 'zod';
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { namedIn } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { jsonAs } from '../../state/basics/attempt.ts';

@@ -3,9 +3,9 @@
  * Changes nothing. Private keys are only read when a cluster is adopted. All data comes through standard output,
  * which is never logged.
  */
-import { type DutiesFile, dutiesIn } from '../../../../cluster-node/contract/duties.ts';
-import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
-import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
+import { type DutiesFile, dutiesIn } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { nodeConfigSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import type { ReadingScript } from '../../hosts/port/script.ts';

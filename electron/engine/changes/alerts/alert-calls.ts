@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
-import { SEND_WITHIN_MS } from '../../../../cluster-node/contract/alerts.ts';
-import type { Duties } from '../../../../cluster-node/contract/duties.ts';
+import { SEND_WITHIN_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { type AlertTested, alertCalls } from '../../../contract/alerts.ts';
 import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

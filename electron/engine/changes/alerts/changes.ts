@@ -7,9 +7,9 @@ import {
   type Silence,
   secretNameOf,
   tokenNameOf,
-} from '../../../../cluster-node/contract/alert-settings.ts';
-import type { Secrets } from '../../../../cluster-node/contract/duties.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import type { Secrets } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatLabels } from '../../../contract/alert-view.ts';
 import { type AlertChange, mailServerIn, type NewReceiver } from '../../../contract/alerts.ts';
 import { describeProxy } from '../../../contract/proxy.ts';

@@ -1,5 +1,5 @@
 /** Sets the proxy in a cluster's duties. Pure. */
-import { PROXY_SECRET, type ProxySettings } from '../../../../cluster-node/contract/outbound.ts';
+import { PROXY_SECRET, type ProxySettings } from '../../../../cluster-node/shared/contract/services/outbound.ts';
 import type { NewProxy } from '../../../contract/proxy.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { WantedDuties } from '../install/cluster/duties.ts';

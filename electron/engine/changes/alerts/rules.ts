@@ -1,7 +1,7 @@
-import { isOutage } from '../../../../cluster-node/contract/conditions.ts';
-import { type ConditionName, conditionNames, conditions } from '../../../../cluster-node/judgement/judge.ts';
-import { nodeConditions } from '../../../../cluster-node/judgement/node-conditions.ts';
-import { incidentOf } from '../../../../cluster-node/judgement/trouble.ts';
+import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import { type ConditionName, conditionNames, conditions } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
+import { incidentOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AlertRule } from '../../../contract/alerts.ts';
 
 /** Only a console can find these. To its peers, a node that is down in any way is silent. */

@@ -1,4 +1,4 @@
-/** Writes and reads backups in the format of cluster-node/formats/backup-format.ts. */
+/** Writes and reads backups in the format of cluster-node/shared/formats/backup-format.ts. */
 import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import * as z from 'zod';
@@ -7,7 +7,7 @@ import {
   BACKUP_MAGIC,
   MANIFEST_LENGTH_BYTES,
   manifestBytes,
-} from '../../../../cluster-node/formats/backup-format.ts';
+} from '../../../../cluster-node/shared/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { AGE_MAGIC, needsIdentity, type Sink } from './age.ts';

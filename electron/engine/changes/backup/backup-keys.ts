@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { BoltReader } from '../../../../cluster-node/formats/bolt-reader.ts';
-import { readChanges, readState } from '../../../../cluster-node/formats/etcd-buckets.ts';
-import { SnapshotKeys } from '../../../../cluster-node/formats/snapshot-keys.ts';
+import { BoltReader } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
+import { readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
+import { SnapshotKeys } from '../../../../cluster-node/shared/formats/snapshot-keys.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import type { KeyChanges } from '../../../contract/restore.ts';
 import { MAGIC } from './backup-file.ts';

@@ -1,7 +1,7 @@
 /** Takes backups of running clusters, as operations. */
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/backup.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';

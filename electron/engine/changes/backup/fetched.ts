@@ -7,13 +7,13 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { lackOf, type StoreLack } from '../../../../cluster-node/contract/backup-jobs.ts';
+import { lackOf, type StoreLack } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import {
   type BackupNote,
   flawOf,
   type NamedBackup,
   readBackupName,
-} from '../../../../cluster-node/contract/backups.ts';
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { FetchRequest } from '../../../contract/backup.ts';
 import { isLocalPath } from '../../../contract/local-paths.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';

@@ -4,7 +4,7 @@
  */
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { MAGIC } from './backup-file.ts';
 import { ASIDE } from './take-backup.ts';
 

@@ -1,9 +1,18 @@
 /** Scripts that list and read scheduled backups through a host. */
 import { posix } from 'node:path';
-import { type BackupJob, jobLine, type UnreadNote } from '../../../../cluster-node/contract/backup-jobs.ts';
-import { type BackupNote, NOTE_ENDING, noteIn, readBackupName } from '../../../../cluster-node/contract/backups.ts';
-import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
-import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
+import {
+  type BackupJob,
+  jobLine,
+  type UnreadNote,
+} from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import {
+  type BackupNote,
+  NOTE_ENDING,
+  noteIn,
+  readBackupName,
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';

@@ -11,10 +11,10 @@ import {
   type ReachedStore,
   type UnreadNote,
   unreadNotesIn,
-} from '../../../../cluster-node/contract/backup-jobs.ts';
-import type { BackupNote } from '../../../../cluster-node/contract/backups.ts';
-import { hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { type ListedPiece, listedPiecesIn } from '../../../../cluster-node/formats/piece-listing.ts';
+} from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import type { BackupNote } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type ListedPiece, listedPiecesIn } from '../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
 import type { Login } from '../../hosts/port/transport.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';

@@ -10,10 +10,10 @@ import {
   snapshotLength,
   snapshotRevisionIn,
   snapshotSlotIn,
-} from '../../../../cluster-node/contract/snapshot-preamble.ts';
-import { beginsAsBolt, metaAt } from '../../../../cluster-node/formats/bolt-format.ts';
-import { BoltReader, type ReadableFile } from '../../../../cluster-node/formats/bolt-reader.ts';
-import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/formats/etcd-buckets.ts';
+} from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import { beginsAsBolt, metaAt } from '../../../../cluster-node/shared/formats/bolt-format.ts';
+import { BoltReader, type ReadableFile } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
+import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../../contract/backup.ts';
 import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
 

@@ -4,13 +4,17 @@ import {
   reachedStoreOf,
   type StoreLack,
   type UnreadNote,
-} from '../../../../cluster-node/contract/backup-jobs.ts';
-import { BACKUP_FOLDER, type BackupNote, s3StoreSchema } from '../../../../cluster-node/contract/backups.ts';
-import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { restorableOf } from '../../../../cluster-node/contract/periods.ts';
-import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
-import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/formats/piece-listing.ts';
+} from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import {
+  BACKUP_FOLDER,
+  type BackupNote,
+  s3StoreSchema,
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
+import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/shared/formats/piece-listing.ts';
 import { isLocalPath } from '../../../contract/local-paths.ts';
 import {
   type S3Login,

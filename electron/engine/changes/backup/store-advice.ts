@@ -1,5 +1,5 @@
 /** What mends a store that cannot be used. Pure. */
-import type { StoreLack } from '../../../../cluster-node/contract/backup-jobs.ts';
+import type { StoreLack } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 
 const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import type { BackupManifest } from '../../../contract/backup.ts';
 import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';

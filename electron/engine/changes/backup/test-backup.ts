@@ -1,6 +1,6 @@
 /** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
-import { locationOf } from '../../../../cluster-node/contract/backups.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { MOUNT_IT, sayOwnDisk } from '../../monitoring/status/backups-view.ts';

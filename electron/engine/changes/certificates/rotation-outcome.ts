@@ -1,7 +1,7 @@
 /** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
 import { readFile } from 'node:fs/promises';
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';

@@ -2,8 +2,8 @@
  * One round of a replacement of certificates. `next-round.ts` decides which, and `key-rotation.ts` describes its phases.
  * If one fails, the next run continues it, because nodes in successive phases work together.
  */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { wayWithout } from '../../hosts/registry/host-in-use.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';

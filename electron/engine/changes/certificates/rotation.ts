@@ -3,8 +3,8 @@
  * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
  */
 
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';

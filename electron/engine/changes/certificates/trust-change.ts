@@ -3,7 +3,7 @@
  * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
  */
 
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { TrustChange, TrustQuestion } from '../../../contract/cas.ts';
 import type { Preview } from '../../../contract/preview.ts';
 import { dropRevokedFiles, issuedClients } from '../../state/certificates/client-files.ts';

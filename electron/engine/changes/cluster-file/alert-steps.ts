@@ -1,9 +1,13 @@
 /** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
 import type * as z from 'zod';
-import { type Receiver, secretNameOf, tokenNameOf } from '../../../../cluster-node/contract/alert-settings.ts';
-import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/contract/alerts.ts';
-import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import {
+  type Receiver,
+  secretNameOf,
+  tokenNameOf,
+} from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
+import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { receiverKinds } from '../../../contract/alert-view.ts';
 import {
   type AlertChange,

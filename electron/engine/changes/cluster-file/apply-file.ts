@@ -2,7 +2,7 @@
  * Brings a cluster to its file, by other changes under one lock. Each of them can be continued, so nothing is stored
  * here: the next plan starts from whatever was reached.
  */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FileOrder, FilePlan } from '../../../contract/cluster-files.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Operation } from '../../../contract/model.ts';

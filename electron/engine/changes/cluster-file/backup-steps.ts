@@ -5,7 +5,7 @@ import {
   DEFAULT_KEEP,
   locationOf,
   USUAL_REGION,
-} from '../../../../cluster-node/contract/backups.ts';
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
 import {
   type BackupChange,
   backupChangeSchema,

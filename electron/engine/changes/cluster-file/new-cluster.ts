@@ -1,5 +1,5 @@
 /** The step that creates a file's cluster. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import { settingsChangeTo } from '../../../contract/settings.ts';
 import { type Advice, advice, objections } from '../../state/failures/pure/advice.ts';

@@ -6,9 +6,9 @@ import {
   locationOf,
   S3_SECRET,
   S3_TOKEN_SECRET,
-} from '../../../../cluster-node/contract/backups.ts';
-import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type BackupChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -1,8 +1,8 @@
 /** Reads a node's data folder on its host. */
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import type { DiskSurvey, SlotRange } from '../../../../cluster-node/contract/salvage.ts';
+import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { DiskSurvey, SlotRange } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type HostCall, loginFor } from '../../hosts/port/host-port.ts';
 import type { Login } from '../../hosts/port/transport.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';

@@ -5,7 +5,11 @@
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { type HostPlace, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  type HostPlace,
+  SET_ASIDE_PREFIX,
+  setAsideIn,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   type DiskSurvey,
   diskSurveySchema,
@@ -14,8 +18,8 @@ import {
   type SlotRange,
   SUPERSEDED_FILE,
   salvageArguments,
-} from '../../../../cluster-node/contract/salvage.ts';
-import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';

@@ -3,14 +3,14 @@ import { execFile } from 'node:child_process';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   type BuildOrder,
   type DiskSurvey,
   type Salvaged,
   salvageArguments,
   salvagedSchema,
-} from '../../../../cluster-node/contract/salvage.ts';
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { syncFolder } from '../../state/computer/private-files.ts';
 import { FailureError, isAbort } from '../../state/failures/failure.ts';
 import type { StepReport } from '../../state/operations/operations.ts';

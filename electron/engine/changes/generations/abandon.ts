@@ -2,8 +2,8 @@
  * Abandons a restore or recovery that did not finish. Once its generation has begun, only the disks of all its nodes
  * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
  */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';

@@ -4,7 +4,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { birthOf, hostPlace, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import { birthOf, hostPlace, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { stepScript } from '../install/host/step-script.ts';
 import { fenceScript, takeBackScript } from './fence.ts';
 

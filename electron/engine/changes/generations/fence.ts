@@ -2,15 +2,15 @@
  * Scripts that keep a node from starting on superseded data, and that take this back. A node of this release refuses a
  * folder with the note. One of an earlier release knows no generations, but refuses to start without its superblock.
  */
-import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
-import { type GenerationId, parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { type GenerationId, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   birthOf,
   type HostPlace,
   SET_ASIDE_PREFIX,
   setAsideIn,
-} from '../../../../cluster-node/contract/host-layout.ts';
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import type { HostPort } from '../../hosts/port/host-port.ts';
 import { noOutput, type Script } from '../../hosts/port/script.ts';

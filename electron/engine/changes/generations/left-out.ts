@@ -1,5 +1,5 @@
 /** Says what is left to do for the hosts without which a generation has started. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import { memberOn } from '../install/cluster/emptied.ts';

@@ -1,5 +1,5 @@
 /** The stored order of a restore or recovery: what was commanded, and what abandoning it goes back to. */
-import { generationIdOf, nextGeneration } from '../../../../cluster-node/contract/generation.ts';
+import { generationIdOf, nextGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';

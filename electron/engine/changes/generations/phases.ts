@@ -7,7 +7,7 @@
  * Until that has served, the order can be abandoned.
  */
 
-import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepResult } from '../../state/operations/operations.ts';

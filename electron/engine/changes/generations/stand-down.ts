@@ -1,5 +1,5 @@
 /** Stops a node of an earlier generation for good, and keeps its data. Only a generation that has served does that. */
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { type Reading, reachNode } from '../data-folders/read-folder.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';

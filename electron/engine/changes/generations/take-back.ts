@@ -1,5 +1,5 @@
 /** Takes back the order of a restore or recovery whose generation has acknowledged nothing. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
 import type { ReseedOrder, StoredMember } from '../../state/store/records.ts';

@@ -1,7 +1,7 @@
 /** Judges a change of a host: what refuses it, which clusters follow, and what the operator must know. Pure. */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostChangePreview } from '../../../contract/host-change.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Failure } from '../../../contract/model.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { networkChangeSchema, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { GatheredFacts } from '../../hosts/registry/facts.ts';
 import {

@@ -1,7 +1,11 @@
 /** What a change of a host means for the addresses of its nodes. */
 import { isDeepStrictEqual } from 'node:util';
-import { clientAddressOf, isWildcard, listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import {
+  clientAddressOf,
+  isWildcard,
+  listenAddressesOf,
+} from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostChange } from '../../../contract/host-change.ts';
 import { networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';

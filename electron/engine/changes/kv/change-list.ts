@@ -1,6 +1,10 @@
 /** The history by revision and by time. A node goes through a bounded part of it for each request. */
-import type { InspectionAnswer } from '../../../../cluster-node/contract/inspection.ts';
-import type { Bucket, ChangeFilter, ListedChange } from '../../../../cluster-node/contract/key-changes.ts';
+import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import type {
+  Bucket,
+  ChangeFilter,
+  ListedChange,
+} from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { Activity, ActivityRequest, ChangeList, ChangesRequest, Moment } from '../../../contract/change-list.ts';
 import { formatZonedTime } from '../../../contract/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

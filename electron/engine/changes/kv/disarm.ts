@@ -1,5 +1,9 @@
 /** Disarms etcd's alarms through the client API. Doing it twice changes nothing, so any node may be asked again. */
-import { type AlarmMember, AlarmRequest_AlarmAction, AlarmType } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import {
+  type AlarmMember,
+  AlarmRequest_AlarmAction,
+  AlarmType,
+} from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { askNodes, type NodesToAsk } from './ask-nodes.ts';
 
 const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;

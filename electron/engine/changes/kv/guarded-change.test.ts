@@ -1,8 +1,8 @@
 /** Tests a change whose first answer was lost. Two nodes share one store, and the first one gives no clear answer. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import type { Operation } from '../../../../cluster-node/machine/command.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import type { Operation } from '../../../../cluster-node/kv/command.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
 import { asFounder, endpointOf, type StoredMember } from '../../state/store/records.ts';

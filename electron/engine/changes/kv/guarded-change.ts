@@ -9,7 +9,7 @@ import {
   RangeRequest,
   type RequestOp,
   Compare_CompareTarget as Target,
-} from '../../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';

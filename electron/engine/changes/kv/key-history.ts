@@ -1,5 +1,9 @@
 /** The versions of a key, and the difference between two of them. */
-import { type InspectionAnswer, type KeyVersion, leaseText } from '../../../../cluster-node/contract/inspection.ts';
+import {
+  type InspectionAnswer,
+  type KeyVersion,
+  leaseText,
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { KeyDiffRequest, KeyVersions, KeyVersionsRequest, ValueDiff } from '../../../contract/key-history.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';

@@ -2,9 +2,9 @@
  * Imports keys in transactions. Each one reads its keys first and writes only if they have not changed since, so a batch
  * can be repeated on another node, and a whole import can be run again.
  */
-import { MOST_REQUEST_BYTES } from '../../../../cluster-node/contract/cluster-settings.ts';
-import type { KeyValue } from '../../../../cluster-node/contract/etcd/kv.ts';
-import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
+import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Comparison, ImportBatch, Imported, ImportQuestion, Pair, Tallies } from '../../../contract/key-file.ts';
 import { addTallies, keysIn, noTallies } from '../../../contract/key-transfer.ts';
 import { settingTexts } from '../../../contract/settings.ts';

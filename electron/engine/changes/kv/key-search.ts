@@ -1,6 +1,6 @@
 /** Search, sizes and export: a node goes through the keys of a prefix, a bounded number for each request. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { InspectionRequest } from '../../../../cluster-node/contract/inspection.ts';
+import type { InspectionRequest } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { ExportPage, ExportRequest } from '../../../contract/key-file.ts';
 import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../../contract/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';

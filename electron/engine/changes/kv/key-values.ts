@@ -1,6 +1,6 @@
 /** Reads and changes keys through the clusters' client API. Changes are recorded in the audit log. */
 import { createHash } from 'node:crypto';
-import { leaseText } from '../../../../cluster-node/contract/inspection.ts';
+import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { KeyRestore } from '../../../contract/key-history.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadRequest } from '../../../contract/kv.ts';

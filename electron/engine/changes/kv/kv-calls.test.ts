@@ -1,8 +1,8 @@
 /** The calls for keys and leases, against a real store behind its real API. */
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import { MOST_REQUEST_BYTES } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';

@@ -1,8 +1,12 @@
 /** Reads leases, locks and elections, and revokes a lease. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Client } from '../../../../cluster-node/contract/client-calls.ts';
-import { type ListedLease, type ListedLock, leaseIdOf } from '../../../../cluster-node/contract/inspection.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Client } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  type ListedLease,
+  type ListedLock,
+  leaseIdOf,
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type LeaseList,
   type LeaseRead,

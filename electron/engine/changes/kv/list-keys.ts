@@ -1,6 +1,6 @@
 /** Lists keys below a prefix, and groups them into folders. */
-import type { KeyValue } from '../../../../cluster-node/contract/etcd/kv.ts';
-import type { RangeResponse } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
+import type { RangeResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { keyText } from '../../../contract/key-text.ts';
 import type { KeyEntry } from '../../../contract/kv.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';

@@ -1,5 +1,5 @@
 /** Chooses the nodes that a request to a cluster's client API goes to. */
-import { DEFAULT_REQUEST_BYTES } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { DEFAULT_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import type { Audit } from '../../state/audit/audit.ts';
 import type { StoredMember } from '../../state/store/records.ts';

@@ -1,14 +1,19 @@
 /** What an undo would do. A node judges the keys, so no value travels for it. */
-import type { InspectionAnswer } from '../../../../cluster-node/contract/inspection.ts';
+import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   commonStart,
   noUndoTallies,
   talliesBy,
   UNDO_EXAMPLES,
   type UndoTallies,
-} from '../../../../cluster-node/contract/key-changes.ts';
-import { joinedSpans, onlyRevision, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import {
+  joinedSpans,
+  onlyRevision,
+  type Spans,
+  spansText,
+} from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';

@@ -2,10 +2,10 @@
  * One step of an undo: a node says what is still to be written, and one guarded transaction writes it. The next step
  * begins at the same key, and so reads it back. Hence a step can be repeated on another node, and a whole undo run again.
  */
-import type { RequestOp } from '../../../../cluster-node/contract/etcd/rpc.ts';
-import { type InspectionAnswer, leaseIdOf } from '../../../../cluster-node/contract/inspection.ts';
-import { noUndoTallies, UNDO_GROUP } from '../../../../cluster-node/contract/key-changes.ts';
-import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
+import type { RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { type InspectionAnswer, leaseIdOf } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { noUndoTallies, UNDO_GROUP } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { fittingPageBytes } from '../../../contract/key-transfer.ts';
 import { keysLeft, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';

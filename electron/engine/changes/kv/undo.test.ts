@@ -1,8 +1,8 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import type { UndoTallies } from '../../../../cluster-node/contract/key-changes.ts';
-import type { Spans } from '../../../../cluster-node/contract/revision-spans.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import type { UndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { Spans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { runUndo, type UndoPlan, type UndoProgress, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';

@@ -1,12 +1,17 @@
 /** Takes and releases the maintenance locks of a host's nodes. The nodes decide; the console only asks them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../../../cluster-node/contract/host-turn.ts';
+import {
+  keepTrying,
+  type NodeTurn,
+  releaseTurns,
+  takeTurns,
+} from '../../../../cluster-node/shared/contract/services/host-turn.ts';
 import {
   TURN_CALL_MS,
   type TurnRefusal,
   type TurnResult,
   type TurnWish,
-} from '../../../../cluster-node/contract/maintenance.ts';
+} from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';

@@ -1,5 +1,5 @@
 /** Puts a host into maintenance, and ends it. A second change of the host could release the lock that the first relies on. */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';

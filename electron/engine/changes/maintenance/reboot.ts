@@ -1,6 +1,6 @@
 /** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
 
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { RebootRequest } from '../../../contract/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';

@@ -1,5 +1,5 @@
 /** Checks whether a new node can run in place of an old one, while the old one is still there. */
-import { dataDirOn } from '../../../../cluster-node/contract/host-layout.ts';
+import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { beforeChanges, FailureError } from '../../state/failures/failure.ts';
 import { portsOf, type StoredMember } from '../../state/store/records.ts';

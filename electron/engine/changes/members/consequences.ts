@@ -1,7 +1,7 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
-import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
-import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';

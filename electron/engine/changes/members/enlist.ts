@@ -1,6 +1,6 @@
 /** The first change when a node is added: it is stored, and the cluster is locked. */
 import { posix } from 'node:path';
-import { dataDirOn } from '../../../../cluster-node/contract/host-layout.ts';
+import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';

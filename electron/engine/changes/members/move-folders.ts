@@ -1,5 +1,5 @@
 /** What a move does with the folders on the node's host. */
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';

@@ -8,8 +8,8 @@
  * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
  */
 
-import { type PlaceName, SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
-import { NODE_USER_FUNCTIONS } from '../../../../cluster-node/contract/node-user.ts';
+import { type PlaceName, SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { NODE_USER_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
 import { diskFunction } from '../../hosts/registry/disk.ts';

@@ -1,7 +1,7 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
-import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
-import { storeBytesOn } from '../../../../cluster-node/contract/store-memory.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { memberAddressSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { storeBytesOn } from '../../../../cluster-node/shared/contract/cluster/store-memory.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -3,7 +3,10 @@
  * that was already done, for example by an engine that was killed.
  */
 
-import type { Configuration, ConfigurationChange } from '../../../../cluster-node/contract/configuration.ts';
+import type {
+  Configuration,
+  ConfigurationChange,
+} from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';

@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckLink } from '../../../contract/checks.ts';
 import { NO_INTERPRETER } from '../../hosts/registry/interpreted.ts';
 import type { OwnAddress } from '../../hosts/registry/own-address.ts';

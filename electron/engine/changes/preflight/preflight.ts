@@ -3,8 +3,11 @@
  * leaves nothing behind. A script reads the system's state, `dd` measures the disk, and temporary listeners show
  * which hosts can reach each other.
  */
-import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
+import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import {
+  DEFAULT_ELECTION_TIMEOUT_MS,
+  DEFAULT_HEARTBEAT_MS,
+} from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { CheckItem, CheckLink } from '../../../contract/checks.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { PreflightRequest } from '../../../contract/preflight.ts';

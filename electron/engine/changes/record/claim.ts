@@ -2,8 +2,8 @@
  * An operation's exclusive access to a cluster. It holds the lock on the hosts from before the first change until
  * after the last one. The record on the hosts says that the operation is running, and later how it ended.
  */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
 import { FailureError } from '../../state/failures/failure.ts';

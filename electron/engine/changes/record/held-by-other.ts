@@ -2,7 +2,7 @@
  * Finds out whether another console is changing a cluster. Returns as soon as that is certain, because it holds the
  * lock on a majority of the hosts.
  */
-import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { holderOf } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';

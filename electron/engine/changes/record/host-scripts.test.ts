@@ -17,7 +17,7 @@ import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { fenceLines, LOCK_LOST } from '../install/host/lock-fence.ts';
 import { lookScript, recordScript, releaseScript, renewScript, takeScript } from './host-scripts.ts';
 import { lockLines, ownerIn } from './lock-file.ts';

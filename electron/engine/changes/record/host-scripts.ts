@@ -5,7 +5,7 @@
  * incomplete.
  */
 
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { AT_WORK, NOT_OURS } from '../install/host/step-script.ts';
 import { parentOf } from '../install/plan/observed-host.ts';

@@ -1,5 +1,5 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
-import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { fingerprintOf } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';

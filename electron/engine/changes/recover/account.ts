@@ -1,6 +1,6 @@
 /** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
-import type { ShownOperation, ShownValue } from '../../../../cluster-node/contract/held-slots.ts';
-import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { ShownOperation, ShownValue } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { LossAccount } from '../../../contract/recovery.ts';
 import { counted, utcTime } from '../../state/failures/pure/wording.ts';
 import { generationOf } from '../../state/store/records.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeaf,

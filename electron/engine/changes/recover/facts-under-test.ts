@@ -1,6 +1,6 @@
 /** The facts of a recovery, for tests. */
-import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
-import type { DiskSurvey } from '../../../../cluster-node/contract/salvage.ts';
+import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { DiskSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
 import { storedClusterSchema, storedMemberSchema } from '../../state/store/records.ts';

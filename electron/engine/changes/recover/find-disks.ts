@@ -1,6 +1,6 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
-import { generationIdOf, parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
-import { setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import { generationIdOf, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';

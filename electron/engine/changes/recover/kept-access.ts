@@ -1,5 +1,5 @@
 /** Says whether clients can go on with their files after a recovery. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { certificatesIn } from '../../state/certificates/certificates.ts';
 import type { NodeKeys } from '../../state/certificates/node-keys.ts';
 import { isSignedBy } from '../../state/certificates/validity.ts';

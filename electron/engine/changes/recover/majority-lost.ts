@@ -1,5 +1,5 @@
 /** A recovery is accepted for a majority that is lost. It may come back at any moment, so each step asks again. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { answer } from '../../hosts/port/probes.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';

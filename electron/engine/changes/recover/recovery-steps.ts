@@ -3,8 +3,8 @@
  * that, running it again does what is left.
  */
 import { rm } from 'node:fs/promises';
-import type { Salvaged } from '../../../../cluster-node/contract/salvage.ts';
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Salvaged } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { USUAL_REVISION_BUMP } from '../../../contract/backup.ts';
 import { sayRival } from '../../monitoring/status/generations.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
-import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
+import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
 import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';

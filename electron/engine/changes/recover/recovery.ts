@@ -1,6 +1,6 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { asRecoveryConsent } from '../../../contract/consent.ts';
 import type { RecoveryChoice, RecoveryOrder, RecoveryPreview } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';

@@ -1,14 +1,14 @@
 /** Everything that is left of a cluster, and the log that can be made of it. Changes nothing. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import {
   generationIdOf,
   hasServed,
   parseGenerationId,
   supersedes,
-} from '../../../../cluster-node/contract/generation.ts';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+} from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';

@@ -1,5 +1,5 @@
 /** Judges a recovery beside an unfinished restore or recovery. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSameCommand } from '../../../contract/reseed-command.ts';
 import {
   sayUnfinishedReseed,

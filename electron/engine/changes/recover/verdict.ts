@@ -1,8 +1,8 @@
 /** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
 
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { RecoveredNode } from '../../../contract/recovery.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';

@@ -1,5 +1,5 @@
 /** Deletes the data of earlier generations at the members whose hosts answer. */
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SetAside } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep } from '../../state/failures/pure/advice.ts';

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import { describeMoment } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';

@@ -1,7 +1,7 @@
 /** The data of an earlier generation as the source of a restore. It is read from the hosts like that of a recovery. */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
-import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SetAside } from '../../../contract/restore.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';

@@ -1,6 +1,6 @@
 /** What speaks against a restore in place. Pure. */
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';

@@ -1,5 +1,5 @@
 /** Finds and deletes the data of earlier generations in the nodes' data folders. All that former members have is such data. */
-import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { SetAside } from '../../../contract/restore.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { reachNode } from '../data-folders/read-folder.ts';

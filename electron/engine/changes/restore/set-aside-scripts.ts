@@ -1,6 +1,6 @@
 /** Scripts that list and delete the data of earlier generations in a data folder. */
-import { type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';

@@ -1,4 +1,4 @@
-import type { TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { failureOf } from '../../state/failures/failure.ts';

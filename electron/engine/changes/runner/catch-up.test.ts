@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import type { NodeWork } from '../../../../cluster-node/contract/node-work.ts';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeWork } from '../../../../cluster-node/shared/contract/common/node-work.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Change, nodeIdOf } from '../../monitoring/status/observed-example.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { awaitCatchUp, type CatchUp, requireCatchUp } from './catch-up.ts';

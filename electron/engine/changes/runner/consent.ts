@@ -1,5 +1,5 @@
 /** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';

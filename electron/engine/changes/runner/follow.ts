@@ -1,6 +1,6 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

@@ -1,6 +1,6 @@
 /** When a stop needs the nodes' turn. `actions/stop-voter.test.ts` holds stops to their previews. */
 import { expect, it } from 'vitest';
-import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type Example, nodeIdOf } from '../../monitoring/status/observed-example.ts';
 import { failureOf } from '../../state/failures/failure.ts';

@@ -3,7 +3,11 @@
  * lock. The engine's observations are always a little old, so the nodes have the last word: they grant the lock only
  * while the other voters are a quorum, and to one node at a time.
  */
-import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../../cluster-node/contract/maintenance.ts';
+import {
+  STOP_TURN_MS,
+  TURN_CALL_MS,
+  type TurnRefusal,
+} from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';

@@ -1,6 +1,6 @@
 /** The nodes that were stopped through this console and not started since. Changes that only follow a host leave them stopped. */
 import * as z from 'zod';
-import { verbIn } from '../../../../cluster-node/contract/earlier-releases.ts';
+import { verbIn } from '../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
 import type { Operations } from '../../state/operations/operations.ts';
 import type { StoredMember } from '../../state/store/records.ts';

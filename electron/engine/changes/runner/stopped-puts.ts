@@ -1,5 +1,5 @@
 /** Fails a change after which the quota refuses puts. A change's test write accepts that, since it may be a repair. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';

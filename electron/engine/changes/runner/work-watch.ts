@@ -1,6 +1,6 @@
 /** Waits for nodes as long as they advance: while they start, fetch or load a snapshot, or catch up. */
-import type { NodeWork } from '../../../../cluster-node/contract/node-work.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { NodeWork } from '../../../../cluster-node/shared/contract/common/node-work.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { isSilent, type MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { Wait } from '../../monitoring/telemetry/observations.ts';

@@ -1,5 +1,5 @@
 /** Turns the answers to one probe into outages. One lasts from the start of a failed or late attempt to the next good answer. */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ProbeFigures } from '../../../contract/drills.ts';
 import { type AppProbe, USUAL_TIMEOUT_MS } from '../file/app-probes.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import type { Executor } from '../../hosts/ssh/elevation.ts';
 import { PrometheusServer } from '../../monitoring/telemetry/prometheus/server.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Model, Operation } from './history.ts';
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from './key-value.ts';
 import { checkLinearizable, checkPartitions } from './linearizability.ts';

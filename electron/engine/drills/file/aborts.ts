@@ -1,6 +1,6 @@
 /** Conditions that end a drill early. They are checked for as long as its steps run. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AppProbe } from './app-probes.ts';
 import type { Entries } from './entries.ts';
 import { MAX_LEADER_CHANGES } from './expectations.ts';

@@ -1,5 +1,5 @@
 /** The `probes` of a drill's file: questions to the operator's application, and how long their answers may be bad. */
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Entries } from './entries.ts';
 import type { Expected } from './expectations.ts';
 import { commandIn } from './own-fault.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { parseDrill } from './drill-file.ts';
 import { drawMs, parseDuration } from './duration.ts';

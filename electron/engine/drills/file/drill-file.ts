@@ -1,6 +1,6 @@
 /** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AbortCondition, abortsOf, readAborts } from './aborts.ts';
 import { type AppProbe, expectedOf, readProbes } from './app-probes.ts';
 import { Entries } from './entries.ts';

@@ -2,7 +2,7 @@
  * Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", a range from which the seed picks
  * a value.
  */
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { readDuration, type Unreadable } from '../../../contract/quantities.ts';
 
 export interface Duration {

@@ -1,6 +1,6 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
 import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 /** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Checked, DrillFigures, Expectation } from '../../../contract/drills.ts';
 import type { Entries } from './entries.ts';
 import { allowedGapMs, type Pace } from './pace.ts';

@@ -1,5 +1,5 @@
 /** The `load` of a drill's file: calls that are due by the clock. Every second one is a write. */
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readSize } from '../../../contract/quantities.ts';
 import type { Entries } from './entries.ts';
 import { RECOVERY_MS } from './moves.ts';

@@ -2,7 +2,7 @@
  * Resolves a step's roles and time ranges into a move with concrete nodes and milliseconds, just before the step runs.
  * The preview, the real run and the simulator all use this, so they interpret a file and a seed in the same way.
  */
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
 import { findTargets } from '../../../contract/targets.ts';

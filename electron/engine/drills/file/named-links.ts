@@ -1,5 +1,5 @@
 /** Single directions of links as a step's target: "node-1->node-2, node-2->node-1". */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Entries } from './entries.ts';
 import type { Moment } from './moves.ts';
 

@@ -1,5 +1,5 @@
 /** The step `run`: an operator's command on a host, with the command that undoes it. */
-import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import { drawMs } from './duration.ts';
 import type { Entries } from './entries.ts';

@@ -1,5 +1,8 @@
 /** Limits that follow from a cluster's own timeouts and round trips, such as `write gap: 2 failovers`. */
-import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
+import {
+  DEFAULT_ELECTION_TIMEOUT_MS,
+  DEFAULT_HEARTBEAT_MS,
+} from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 
 export interface Pace {
   readonly heartbeatMs: number;

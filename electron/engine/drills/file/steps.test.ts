@@ -1,6 +1,10 @@
 import { expect, it } from 'vitest';
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
-import { describeFault, faultKinds, faultSettings } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import {
+  describeFault,
+  faultKinds,
+  faultSettings,
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { bareNumber, bareUnit, faultFields } from '../../../contract/fault-forms.ts';
 import { parseDrill } from './drill-file.ts';
 import { Moves } from './moves.ts';

@@ -1,7 +1,7 @@
 /** The verbs of drill steps. Each kind of fault is one, and most of the others are actions that operators can run too. */
-import type { Random } from '../../../../cluster-node/basics/random.ts';
-import { faultName, type Link } from '../../../../cluster-node/contract/fault.ts';
-import { type FaultSetting, faultLayers } from '../../../../cluster-node/contract/fault-description.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import { faultName, type Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { type FaultSetting, faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
   aboutFault,
   describeFault,
@@ -10,8 +10,8 @@ import {
   faultSettings,
   faultTtl,
   layersOf,
-} from '../../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import type { DrillEntry } from '../../../contract/drills.ts';
 import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '../../../contract/fault-forms.ts';

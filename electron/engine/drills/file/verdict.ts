@@ -1,6 +1,6 @@
 /** Decides between the five outcomes of a drill, real or simulated. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type DrillFigures, type DrillOutcome, type DrillVerdict, verdictWords } from '../../../contract/drills.ts';
 import { type Expected, judgeAll } from './expectations.ts';
 

@@ -1,7 +1,7 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 
-import { faultLayers, layerWords } from '../../../../cluster-node/contract/fault-description.ts';
-import { formatBytes, formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { faultLayers, layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { formatBytes, formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillPreview } from '../../../contract/drills.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from '../../changes/actions/faults/traffic.ts';
 import { kindOf } from '../../changes/actions/registry.ts';

@@ -6,7 +6,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { latenciesSchema, MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../../contract/drills.ts';
 import { type Labelled, labelsSchema } from '../../../contract/labels.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';

@@ -1,6 +1,6 @@
 /** The probe's calls to the store, answered in the checker's terms. All throw EtcdCallError. */
-import type { KeyValue } from '../../../../cluster-node/contract/etcd/kv.ts';
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { KeyState, KeyValueInput, KeyValueOutput } from '../checker/key-value.ts';

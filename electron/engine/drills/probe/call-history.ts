@@ -1,6 +1,6 @@
 /** Records the probe's calls, and judges them at the end. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { DrillFigures } from '../../../contract/drills.ts';
 import type { Operation } from '../checker/history.ts';
 import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';

@@ -3,7 +3,7 @@
  * last acknowledged renewal was sent. An answer that it has ended, received before that, is a violation however slow anybody is.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Checked } from '../../../contract/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 

@@ -1,5 +1,5 @@
 /** The shape of the probe's load. The simulator's clients follow it too. */
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { meanThinkMs } from '../file/pace.ts';
 
 export const WRITERS = 4;

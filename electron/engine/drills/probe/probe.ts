@@ -5,7 +5,7 @@
  * that were sent after writes it has not seen.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';

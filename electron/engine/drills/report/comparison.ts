@@ -1,6 +1,6 @@
 /** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
 
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
 
 type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;

@@ -1,5 +1,5 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type DrillPage, type DrillReport, holdsWord, verdictWords } from '../../../contract/drills.ts';
 import { longest } from '../application/answer-log.ts';
 import { chartsOf, writesChart } from './charts.ts';

@@ -1,6 +1,6 @@
 /** Asks a node's host for its boot, for the drives under the node's data, and for the log of a node that cannot start. */
 import * as z from 'zod';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import type { Privileges } from '../../hosts/registry/privileges.ts';

@@ -3,7 +3,7 @@
  * log are numbered, and a node acknowledges one only when the disk has reported it as synced. The witness remembers the
  * highest such number away from that disk. The next process says where the log ended before it wrote or fetched anything.
  */
-import type { NodeGlance } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeGlance } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { DiskReader, FoundLog } from './disk-reading.ts';

@@ -1,6 +1,6 @@
 /** Ends all faults of a drill's cluster, and checks that it has recovered. */
 
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { healEverything } from '../../changes/actions/healing.ts';

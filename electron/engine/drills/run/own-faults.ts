@@ -1,6 +1,6 @@
 /** Starts the commands of a drill's `run` steps, and notices when one fails, ends early or has no effect. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import type { CommandFaults, FollowedCommand } from '../../monitoring/faults/command-faults.ts';
 import { sayExit } from '../../monitoring/faults/command-holder.ts';

@@ -3,7 +3,7 @@
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
 
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { whole } from '../../changes/actions/node-service.ts';

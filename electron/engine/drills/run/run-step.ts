@@ -1,7 +1,7 @@
 /** Carries out one step on a real cluster, with the refusals that an operator would get. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { endsProcess } from '../../../../cluster-node/contract/fault.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { endsProcess } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';

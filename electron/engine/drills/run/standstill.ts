@@ -1,5 +1,5 @@
 /** Notices that the console did not run, as in a closed laptop. Its clients and probes saw nothing of that time. */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { Ended } from '../file/verdict.ts';
 
 /** Well above the pauses of a busy computer. */

@@ -1,5 +1,5 @@
 /** Simulates one drill on a cluster and on variants of it, each with the same seeds. */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Prediction, seedAfter } from '../../../contract/drills.ts';
 import { type Answer, variantTitle, type WhatIf, type WhatIfQuestion } from '../../../contract/what-if.ts';
 import { parseDrill } from '../file/drill-file.ts';

@@ -1,5 +1,5 @@
 /** Writes links as the targets of steps. A shape is preferred to single links, because it also fits a larger cluster. */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { between, namedPartition } from '../../../contract/partitions.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Found, Silence } from '../../incidents/causes/pure/cause.ts';

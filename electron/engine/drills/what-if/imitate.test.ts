@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { pathStates } from '../../../../cluster-node/contract/probes.ts';
+import { pathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { caveatsOf } from '../../../contract/what-if.ts';
 import {
   at,

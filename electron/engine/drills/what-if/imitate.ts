@@ -1,7 +1,7 @@
 /** Writes the drill that imitates a period from its causes, and says where the two differ. */
-import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Imitation, speedSchema } from '../../../contract/what-if.ts';

@@ -1,8 +1,12 @@
 /** Which fault stands in for which cause. */
-import { LONGEST_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
-import { faultSettings, faultTtl, type SettingName } from '../../../../cluster-node/contract/fault-kinds.ts';
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { LONGEST_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import {
+  faultSettings,
+  faultTtl,
+  type SettingName,
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Named } from '../../incidents/causes/pure/cause.ts';
 import { leadersIn } from '../../incidents/causes/pure/effect.ts';

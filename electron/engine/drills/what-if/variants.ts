@@ -1,6 +1,6 @@
 /** Models of clusters that differ from a real one. */
-import { timeoutBounds } from '../../../../cluster-node/contract/node-config.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { timeoutBounds } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { MAX_SIMULATED_NODES } from '../../../contract/drills.ts';
 import type { Variant } from '../../../contract/what-if.ts';
 import type { Drill } from '../file/drill-file.ts';

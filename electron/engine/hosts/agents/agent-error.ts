@@ -1,5 +1,5 @@
 /** Why a call to an agent failed. */
-import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import type { Readable, Writable } from 'node:stream';
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
-import type { CallError } from '../../../../cluster-node/contract/admin.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import type { CallError } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import {
   AGENT_PROTOCOL_VERSION,
   type AgentCall,
@@ -15,8 +15,8 @@ import {
   agentCalls,
   agentMessageSchema,
   MAX_AGENT_LINE_BYTES,
-} from '../../../../cluster-node/contract/agent.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AgentErrorKind } from '../../../contract/failure-kinds.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import { AgentError } from './agent-error.ts';

@@ -4,9 +4,9 @@
  * is known about it.
  */
 import type { Logger } from 'pino';
-import type { NodeEvent } from '../../../../cluster-node/contract/admin.ts';
-import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import type { Sample } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { pause } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';

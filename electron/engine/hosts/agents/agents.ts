@@ -3,8 +3,8 @@
  * is open. So after the console has closed, only the nodes keep running. All observations of running clusters and
  * most changes to them go through agents.
  */
-import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
 import {
   type AgentListener,

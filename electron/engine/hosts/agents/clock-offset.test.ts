@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { ClockOffset } from './clock-offset.ts';
 
 describe('the offset of a host’s clock', () => {

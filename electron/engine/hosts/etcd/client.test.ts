@@ -1,7 +1,7 @@
 import net from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
 import { EtcdClient } from './client.ts';

@@ -2,16 +2,16 @@
  * A small etcd client for the engine. It never retries, because only the caller knows whether a change may be sent
  * twice. The error's `kind` says what is known. All calls reject with EtcdCallError.
  */
-import type { KeyValue } from '../../../../cluster-node/contract/etcd/kv.ts';
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   type Inspection,
   type InspectionAnswer,
   type InspectionRequest,
   inspectionPath,
   inspections,
-} from '../../../../cluster-node/contract/inspection.ts';
-import { KNOWN_SNAPSHOT } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { KNOWN_SNAPSHOT } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
 import type { EtcdEndpoint } from './open-session.ts';
 

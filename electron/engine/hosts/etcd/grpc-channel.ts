@@ -4,10 +4,10 @@
  * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
-import { IMPATIENT_HEADER } from '../../../../cluster-node/contract/client-calls.ts';
-import { OPERATOR_HEADER, WHY_HEADER } from '../../../../cluster-node/contract/stamp.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { IMPATIENT_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { OPERATOR_HEADER, WHY_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';

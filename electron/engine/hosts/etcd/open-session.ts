@@ -9,7 +9,7 @@ import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
 import { EtcdCallError } from './call-error.ts';
 import { MOST_WINDOW_BYTES } from './receive-window.ts';
 

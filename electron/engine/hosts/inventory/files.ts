@@ -2,7 +2,7 @@
 import type { Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { decodeText } from '../../../contract/text-file.ts';
 import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
 import { refuse } from './problems.ts';

@@ -1,5 +1,5 @@
 /** Takes a host's labels from its variables. One that cannot be read is left out with a warning, which never has its value. Pure. */
-import { labelValueSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { labelValueSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { readLabelSources } from '../../../contract/inventory.ts';
 import { changedLabels, type Labels } from '../../../contract/labels.ts';
 import type { ListedHost } from './inventory.ts';

@@ -1,5 +1,5 @@
 /** Determines from a host's variables how Ansible would log in over SSH. What cannot be known is refused. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { addressProblem, givenAddressSchema } from '../../../contract/address.ts';
 import type { InventoryRequest } from '../../../contract/inventory.ts';
 import { givenJumpsSchema } from '../../../contract/login.ts';

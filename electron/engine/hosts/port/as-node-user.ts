@@ -1,6 +1,6 @@
-/** Runs parts of root's scripts, and uploads, as the node's user. cluster-node/contract/node-user.ts says why. */
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { AS_NODE_FUNCTION, NODE_USER_FUNCTIONS } from '../../../../cluster-node/contract/node-user.ts';
+/** Runs parts of root's scripts, and uploads, as the node's user. cluster-node/shared/contract/host/node-user.ts says why. */
+import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { AS_NODE_FUNCTION, NODE_USER_FUNCTIONS } from '../../../../cluster-node/shared/contract/host/node-user.ts';
 import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
 import type { Executor } from '../ssh/elevation.ts';
 

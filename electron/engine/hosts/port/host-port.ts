@@ -1,6 +1,6 @@
 /** The one way from a change to a host. Previews get a `HostReader`, steps a `HostPort`. Neither shows SSH. */
 import type { Writable } from 'node:stream';
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { GatheredFacts } from '../registry/facts.ts';
 import type { Hosts } from '../registry/hosts.ts';

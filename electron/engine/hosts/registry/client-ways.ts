@@ -3,8 +3,8 @@
  * connection. Whoever can log in to a node's host owns its data, so the node's own socket needs no key of the cluster
  * and no valid certificate.
  */
-import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { localClientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { localClientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { loginHere } from '../../state/audit/this-console.ts';
 import type { ClusterKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';

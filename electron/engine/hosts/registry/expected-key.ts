@@ -1,5 +1,5 @@
 /** Compares a fingerprint that the operator expects with the keys of a host that is trusted already. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { fingerprintOf } from '../ssh/basics/known-hosts.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';

@@ -3,7 +3,10 @@
  * output is parsed strictly: a missing or malformed fact is unknown or an error, never guessed.
  */
 import * as z from 'zod';
-import { listenAddressesOf, type NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import {
+  listenAddressesOf,
+  type NodeAddresses,
+} from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { type HostFacts, hostFactsSchema } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';

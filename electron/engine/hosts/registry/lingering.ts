@@ -1,5 +1,5 @@
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
-import { isInSession, killsAtLogout, logindQuestion } from '../../../../cluster-node/formats/logind.ts';
+import { isInSession, killsAtLogout, logindQuestion } from '../../../../cluster-node/shared/formats/logind.ts';
 import type { HostFacts } from '../../../contract/model.ts';
 import { linesAfter } from './script-output.ts';
 

@@ -4,8 +4,8 @@
  * every release.
  */
 import { Duplex, PassThrough } from 'node:stream';
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
-import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
 import type { HostChannel } from '../ssh/host-channel.ts';

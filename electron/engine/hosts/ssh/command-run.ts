@@ -3,8 +3,8 @@
  * ended.
  */
 import type { Readable, Writable } from 'node:stream';
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
-import { formatBytes, formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import { formatBytes, formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { CommandExit, RunningCommand } from './basics/link.ts';
 import { hasOwnPart, ownOutput, ownPart } from './basics/own-output.ts';

@@ -1,7 +1,7 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { implement } from '@orpc/server';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { bundleCalls, LONGEST_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../contract/bundle.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type BundleParts, gatherBundle } from './gather.ts';

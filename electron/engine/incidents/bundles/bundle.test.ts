@@ -7,7 +7,7 @@ import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
 import { explain } from '../causes/pure/explain.ts';
-import type { Author } from '../../../../cluster-node/contract/stamp.ts';
+import type { Author } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { scrubbed } from './pure/scrub.ts';
 
 const period = { fromUnixMs: 1000, toUnixMs: 2000 };

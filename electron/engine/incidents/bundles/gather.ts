@@ -1,6 +1,6 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { hostname } from 'node:os';
-import { isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
+import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../../contract/bundle.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import { networkOf } from '../../../contract/host-network.ts';

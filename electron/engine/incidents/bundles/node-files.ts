@@ -1,7 +1,7 @@
 /** Reads a node's configuration and inspects its data folder, over SSH alone: the node need not run. */
 
-import { nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import type { Privileges } from '../../hosts/registry/privileges.ts';
 import { sh } from '../../hosts/ssh/basics/shell-command.ts';

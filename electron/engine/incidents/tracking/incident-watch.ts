@@ -3,7 +3,7 @@
  * replays the nodes' recordings.
  */
 import * as z from 'zod';
-import { ClusterTrend } from '../../../../cluster-node/judgement/cluster-trend.ts';
+import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { HostHealths } from '../../monitoring/health/host-health.ts';

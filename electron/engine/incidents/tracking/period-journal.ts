@@ -1,5 +1,5 @@
 /** Reads the logs of a cluster's nodes and the journals of their hosts for a period. */
-import { MAX_PAGE_LINES } from '../../../../cluster-node/contract/log-page.ts';
+import { MAX_PAGE_LINES } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
 import type { ClusterPeriod, PeriodJournal } from '../../../contract/incidents.ts';
 import type { JournalEntry } from '../../../contract/journal.ts';
 import { mergeEntries } from '../../monitoring/journal/merge.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { HeldSlot } from '../../../../cluster-node/contract/held-slots.ts';
+import type { HeldSlot } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodeObservation } from '../status/observed-cluster.ts';
 import { type AcceptorsParts, askSlotRows } from './acceptors.ts';

@@ -3,9 +3,9 @@
  * so one slow node does not delay the others. A member that does not answer is listed with the reason.
  */
 
-import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import type { SlotWindow } from '../../../../cluster-node/contract/held-slots.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '../../../contract/slots.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { StoredMember } from '../../state/store/records.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { mapFigures, nodeFigures } from '../../../../cluster-node/contract/recording.ts';
-import type { Traffic } from '../../../../cluster-node/contract/traffic.ts';
+import { mapFigures, nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { firstOf, trafficTables } from '../../../contract/client-tables.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';

@@ -1,9 +1,14 @@
 /** Asks a cluster's nodes who calls them, and adds their lists up. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { totalOf } from '../../../../cluster-node/contract/client-calls.ts';
-import { callsIn } from '../../../../cluster-node/contract/recording.ts';
-import { LISTED_ROWS, mergeTraffic, ranked, type Traffic } from '../../../../cluster-node/contract/traffic.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { callsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  LISTED_ROWS,
+  mergeTraffic,
+  ranked,
+  type Traffic,
+} from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
 import type { Period } from '../../../contract/period.ts';

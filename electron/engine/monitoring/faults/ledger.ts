@@ -4,8 +4,8 @@
  * asks for its details. If a node no longer names a fault, it has ended there. Ended faults are listed for an hour and
  * recorded as long as history.
  */
-import type { AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import { type ActiveFault, type Fault, faultTitle } from '../../../../cluster-node/contract/fault.ts';
+import type { AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import { type ActiveFault, type Fault, faultTitle } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultPeriod, FaultPeriodsQuestion } from '../../../contract/history.ts';
 import type { Failure, FaultView } from '../../../contract/model.ts';
 import { type ReceivedNodeEvents, type ReceivedSample } from '../../hosts/agents/agent-session.ts';

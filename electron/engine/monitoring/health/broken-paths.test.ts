@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { PathState } from '../../../../cluster-node/contract/probes.ts';
+import type { PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { brokenPathsOf, noteBrokenPaths } from './broken-paths.ts';
 

@@ -1,6 +1,10 @@
 /** When the console's probes could not reach a client port. No flight record has that, so the fleet file keeps it. */
 import * as z from 'zod';
-import { isBroken, PROBE_INTERVAL_MS, type ProbedPath } from '../../../../cluster-node/contract/probes.ts';
+import {
+  isBroken,
+  PROBE_INTERVAL_MS,
+  type ProbedPath,
+} from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { type BrokenPath, brokenPathSchema } from '../../../contract/causes.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 

@@ -2,17 +2,17 @@
  * The health of hosts. Only some samples contain sensor and drive readings. This class keeps the last ones and drops
  * them when they are too old. The first readings of each drive are stored in the fleet file, to detect changes.
  */
-import { DEVICES_EVERY_MS, type Devices } from '../../../../cluster-node/contract/devices.ts';
+import { DEVICES_EVERY_MS, type Devices } from '../../../../cluster-node/shared/contract/host/devices.ts';
 import {
   type Drive,
   type DriveBaseline,
   type Drives,
   driveBaselineSchema,
   type Hardware,
-} from '../../../../cluster-node/contract/hardware.ts';
-import { DRIVES_FRESH_MS, type HostReport } from '../../../../cluster-node/contract/host-report.ts';
-import type { Neighbour } from '../../../../cluster-node/contract/recording.ts';
-import { baselineOf, identityOf, judgeDrive } from '../../../../cluster-node/judgement/drive-verdict.ts';
+} from '../../../../cluster-node/shared/contract/host/hardware.ts';
+import { DRIVES_FRESH_MS, type HostReport } from '../../../../cluster-node/shared/contract/host/host-report.ts';
+import type { Neighbour } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { baselineOf, identityOf, judgeDrive } from '../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../../contract/host-health.ts';
 import { diskSubject } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';

@@ -8,16 +8,16 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import * as z from 'zod';
-import type { ConsolePath } from '../../../../cluster-node/contract/client-service.ts';
-import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { Prober, type ProbeTarget } from '../../../../cluster-node/contract/prober.ts';
+import type { ConsolePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { Prober, type ProbeTarget } from '../../../../cluster-node/shared/contract/clients/prober.ts';
 import {
   isBroken,
   PROBE_INTERVAL_MS,
   PROBE_SERVER_NAME,
   probeTimeoutMs,
-} from '../../../../cluster-node/contract/probes.ts';
-import { PROBE_CURVE, probeOver } from '../../../../cluster-node/formats/probe-call.ts';
+} from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { PROBE_CURVE, probeOver } from '../../../../cluster-node/shared/formats/probe-call.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { LiveContext } from '../live/context.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';

@@ -1,8 +1,8 @@
 import { implement } from '@orpc/server';
-import { CONSOLE_SLOT } from '../../../../cluster-node/contract/client-service.ts';
-import { isBroken } from '../../../../cluster-node/contract/probes.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { proberName } from '../../../../cluster-node/judgement/client-words.ts';
+import { CONSOLE_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { isBroken } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { proberName } from '../../../../cluster-node/shared/judgement/client-words.ts';
 import { probeCalls } from '../../../contract/probes.ts';
 import type { LiveContext } from '../live/context.ts';
 import { namesIn } from '../status/cluster-status.ts';

@@ -1,6 +1,6 @@
 /** Reads pages of a host's system journal over SSH. Needs no agent, and shows only what the login may read. */
-import type { LogEntry, LogPage, LogPageRequest } from '../../../../cluster-node/contract/log-page.ts';
-import { journalctlArguments, journalRecord } from '../../../../cluster-node/formats/journalctl.ts';
+import type { LogEntry, LogPage, LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
+import { journalctlArguments, journalRecord } from '../../../../cluster-node/shared/formats/journalctl.ts';
 import { ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';

@@ -2,7 +2,7 @@
  * One source of a merged log: a node's log or a host's journal. It is read in pages, and its times are converted to the
  * engine's clock.
  */
-import type { LogPageRequest } from '../../../../cluster-node/contract/log-page.ts';
+import type { LogPageRequest } from '../../../../cluster-node/shared/contract/calls/log-page.ts';
 import type { JournalCursor, JournalEntry, JournalOf, JournalSource } from '../../../contract/journal.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';

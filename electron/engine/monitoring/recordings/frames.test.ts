@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
+import { recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { layoutOf } from '../telemetry/rings/row-layout.ts';
 import { framesOf } from './frames.ts';

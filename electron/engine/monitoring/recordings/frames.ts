@@ -1,9 +1,13 @@
 /** Turns the flight records of a cluster into frames of the history. */
 
-import { clientStates } from '../../../../cluster-node/contract/client-service.ts';
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { callsIn, handshakesIn, type RecordedSample } from '../../../../cluster-node/contract/recording.ts';
-import { recordedClientService } from '../../../../cluster-node/judgement/client-service.ts';
+import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import {
+  callsIn,
+  handshakesIn,
+  type RecordedSample,
+} from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { recordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { Frame } from '../telemetry/rings/frame.ts';

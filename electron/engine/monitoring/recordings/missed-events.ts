@@ -1,6 +1,6 @@
 /** Puts the recorded events of a gap into the timeline. */
-import { nodeEventSchema } from '../../../../cluster-node/contract/admin.ts';
-import type { RecordedEvent, RecordingRequest } from '../../../../cluster-node/contract/recording.ts';
+import { nodeEventSchema } from '../../../../cluster-node/shared/contract/calls/admin.ts';
+import type { RecordedEvent, RecordingRequest } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { Timeline } from '../telemetry/timeline.ts';

@@ -1,6 +1,10 @@
 /** Reads the nodes' flight records through their hosts' agents, and puts them on the engine's clock. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type RecordingPage, type RecordingRequest, unpack } from '../../../../cluster-node/contract/recording.ts';
+import {
+  type RecordingPage,
+  type RecordingRequest,
+  unpack,
+} from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';

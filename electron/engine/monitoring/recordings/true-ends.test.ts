@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type RunEnd, recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
+import { type RunEnd, recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { withTrueEnds } from './true-ends.ts';
 

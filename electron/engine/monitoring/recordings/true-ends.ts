@@ -2,7 +2,7 @@
  * A run may outlast its record: a power cut loses the last seconds, and a failed disk takes no lines. The time in
  * between is unknown, and must not count as an outage. So a run ends when a peer last heard it.
  */
-import type { RecordedEvent, RunEnd } from '../../../../cluster-node/contract/recording.ts';
+import type { RecordedEvent, RunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 
 /** The recorder syncs its files this often. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { handlingOf } from '../../../../cluster-node/contract/backups.ts';
+import { handlingOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { describeInEffect, describeLoss } from '../../../contract/scheduled-backups.ts';
 import { backupCautions, backupsViewOf, sayFateOfBackups } from './backups-view.ts';
 import type { ClusterStatus } from './cluster-status.ts';

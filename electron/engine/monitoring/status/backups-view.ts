@@ -4,10 +4,10 @@ import {
   backupTroubleIn,
   handlingOf,
   locationOf,
-} from '../../../../cluster-node/contract/backups.ts';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
-import { bestReading } from '../../../../cluster-node/contract/verification.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+} from '../../../../cluster-node/shared/contract/services/backups.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { bestReading } from '../../../../cluster-node/shared/contract/services/verification.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,

@@ -1,7 +1,7 @@
 /** What will hurt later, although nothing is wrong with the nodes now. Pure. */
 
-import { drivesTimerOf } from '../../../../cluster-node/contract/host-layout.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ServingReport } from '../../../../cluster-node/contract/serving.ts';
+import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { NOW, observedExample } from './observed-example.ts';
 import { clusterView } from './views.ts';
 

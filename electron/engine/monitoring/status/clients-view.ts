@@ -1,9 +1,9 @@
 /** The judgement of client-service.ts for a cluster's status, with words and remedies. */
-import { type ClientsView, clientStates } from '../../../../cluster-node/contract/client-service.ts';
-import { describeFault } from '../../../../cluster-node/contract/fault-kinds.ts';
-import { pathsOf } from '../../../../cluster-node/judgement/client-service.ts';
-import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/judgement/client-words.ts';
-import { servingNodes } from '../../../../cluster-node/judgement/judge.ts';
+import { type ClientsView, clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { pathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/shared/judgement/client-words.ts';
+import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type ClusterStatus, namesIn } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

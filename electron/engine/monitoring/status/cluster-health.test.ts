@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
+import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { isolate } from '../../../contract/partitions.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { healthOf } from './cluster-health.ts';

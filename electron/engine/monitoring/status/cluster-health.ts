@@ -1,7 +1,7 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { headlineOf, predicateOf } from '../../../../cluster-node/judgement/headline.ts';
-import { conditions, type Finding } from '../../../../cluster-node/judgement/judge.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { headlineOf, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { conditions, type Finding } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';

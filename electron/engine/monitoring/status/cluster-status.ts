@@ -2,9 +2,9 @@
  * Derives from the observations which members are alive, which links are cut, which node serves as leader, and which
  * members work with it.
  */
-import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import type { NodeEvidence } from '../../../../cluster-node/judgement/evidence.ts';
-import { type BelievedLeader, quorumOf } from '../../../../cluster-node/judgement/quorum.ts';
+import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { NodeEvidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { type BelievedLeader, quorumOf } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { NodeView } from '../../../contract/model.ts';
 import { underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
 import { inNewestGeneration } from './generations.ts';

@@ -2,7 +2,7 @@
  * The cluster before and after an action: how many voters work, whether writes are possible, and who is expected to
  * lead.
  */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Consequence } from '../../../contract/actions.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { type Impairment, impairmentsOf, unreliableLinks } from './impairments.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
+import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { clientsOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';

@@ -1,8 +1,13 @@
 /** The judge's findings as diagnoses: what is wrong, where, and what to do. Nodes with the same trouble share one. Pure. */
-import { diagnosisKinds } from '../../../../cluster-node/contract/conditions.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { predicateOf } from '../../../../cluster-node/judgement/headline.ts';
-import { type ConditionName, conditions, type Finding, isOfChange } from '../../../../cluster-node/judgement/judge.ts';
+import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import {
+  type ConditionName,
+  conditions,
+  type Finding,
+  isOfChange,
+} from '../../../../cluster-node/shared/judgement/judge.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import type { Remedy } from '../../../contract/remedies.ts';

@@ -1,7 +1,7 @@
 /** Nodes of two generations count ballots and configurations apart, so their claims must not be mixed. Pure. */
 
-import { hasServed } from '../../../../cluster-node/contract/generation.ts';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { hasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the links that are so slow or lossy that their nodes may consider each other dead. */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 

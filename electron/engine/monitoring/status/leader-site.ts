@@ -1,6 +1,6 @@
 /** Says whether the leader is in the preferred site, and if not, why. Pure. */
-import type { SiteObstacle } from '../../../../cluster-node/contract/leader-site.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { SiteObstacle } from '../../../../cluster-node/shared/contract/cluster/leader-site.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
 import type { LeaderSiteView } from '../../../contract/survival.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';

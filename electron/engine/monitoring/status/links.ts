@@ -3,7 +3,7 @@
  * quorum in both directions? Such a node can lead, because it needs answers. The nodes that exchange messages with it
  * work. The other nodes need no links to each other.
  */
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 
 /** A set of cut links. `cuts(1, 2)`: messages from 1 to 2 are dropped. */
 export class CutLinks {

@@ -1,5 +1,5 @@
 /** Which node of a cluster is in maintenance. Its host may be down, so any node's word counts. Pure. */
-import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { ClusterStatus } from './cluster-status.ts';

@@ -1,6 +1,6 @@
 /** What the console knows of one member now. */
-import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import { silenceLimitMs } from '../../../../cluster-node/judgement/evidence.ts';
+import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { silenceLimitMs } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { FaultView, NodeView } from '../../../contract/model.ts';
 import {
   FRESH_MS,

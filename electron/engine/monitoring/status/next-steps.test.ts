@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Alarm } from '../../../../cluster-node/contract/alarms.ts';
+import type { Alarm } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { nextStepsOf } from './next-steps.ts';

@@ -1,7 +1,7 @@
 /** What mends each trouble that the observations show. Failures and views take their advice from here, so it follows from the cause. Pure. */
-import type { Alarm, AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
-import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
-import type { Runbook } from '../../../../cluster-node/contract/runbooks.ts';
+import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Remedy } from '../../../contract/remedies.ts';

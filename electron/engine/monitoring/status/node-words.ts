@@ -1,8 +1,8 @@
 /** Says how many nodes work, which do not, and why. It has no figures that change every second, such as ages. */
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
-import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
-import { answeringUnseen } from '../../../../cluster-node/judgement/quorum.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { answeringUnseen } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { type ClusterStatus, conditionOf } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';

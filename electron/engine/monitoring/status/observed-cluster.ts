@@ -4,11 +4,11 @@
  * current, so that state is unknown.
  */
 
-import type { ConsolePath } from '../../../../cluster-node/contract/client-service.ts';
-import type { Generation } from '../../../../cluster-node/contract/generation.ts';
-import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
-import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
+import type { ConsolePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
 import type { Failure, FaultView, HostFacts } from '../../../contract/model.ts';

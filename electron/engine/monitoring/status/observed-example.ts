@@ -1,7 +1,7 @@
 /** Observed clusters for tests: a healthy cluster with some differences. */
 
-import { ballotOf } from '../../../../cluster-node/contract/ballot.ts';
-import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { between } from '../../../contract/partitions.ts';
 import { FRESH_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';

@@ -1,5 +1,5 @@
 /** What Synod itself is doing to a cluster, or has left undone. The most pressing thing counts. */
-import type { OwnChange } from '../../../../cluster-node/judgement/evidence.ts';
+import type { OwnChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';

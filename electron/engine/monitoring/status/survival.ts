@@ -1,6 +1,6 @@
 /** Finds the racks, sites and other groups of hosts whose loss stops writes. Pure. */
-import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { groupedBy, type Labelled, labelKeysOf, labelOf } from '../../../contract/labels.ts';
 import { type Survival, survivesAny } from '../../../contract/survival.ts';
 import type { ClusterStatus } from './cluster-status.ts';

@@ -1,11 +1,11 @@
 /** Words and advice for the system's errors that an operator mends on the host. Status and explanations share them. Pure. */
-import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import {
   isDenied,
   isUnresolved,
   type SystemError,
   systemErrorInWords,
-} from '../../../../cluster-node/contract/system-error.ts';
+} from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 
 /** A service's state, the end of a run, or an alarm. */

@@ -1,8 +1,8 @@
 /** Gives the judge what this console knows of a cluster. */
-import { backupTroubleIn } from '../../../../cluster-node/contract/backups.ts';
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
-import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
-import { judge, type Verdict } from '../../../../cluster-node/judgement/judge.ts';
+import { backupTroubleIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import { judge, type Verdict } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { holdingFaults } from './observed-cluster.ts';
 import { ownChangeOf } from './own-change.ts';

@@ -2,7 +2,7 @@
  * Views of hosts and clusters for the screen. Each observation has its time. Old values are null, and appear
  * separately as last known values.
  */
-import type { HostSample } from '../../../../cluster-node/contract/sample.ts';
+import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../../contract/model.ts';
 import { sayDamagedKeys, underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';

@@ -1,7 +1,7 @@
 /** What to do first. Without a quorum, that is the least that brings it back. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { mainCauseOf } from '../../../../cluster-node/judgement/headline.ts';
-import { conditions } from '../../../../cluster-node/judgement/judge.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { conditions } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import { type Advice, advice, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';

@@ -1,5 +1,9 @@
 /** The figures of the client port in the history. They are the same from samples and from flight records. */
-import { type ClientsSample, failuresIn, totalOf } from '../../../../cluster-node/contract/client-calls.ts';
+import {
+  type ClientsSample,
+  failuresIn,
+  totalOf,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientRates } from '../status/observed-cluster.ts';
 
 type Counted = ClientsSample['total'];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-example.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 

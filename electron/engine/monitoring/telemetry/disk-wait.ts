@@ -1,6 +1,6 @@
 /** Tells from a node's successive samples whether its disk hangs. Pure. */
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 
 export interface DiskWait {
   readonly sample: NodeSample;

@@ -1,7 +1,7 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
-import { clientStates } from '../../../../cluster-node/contract/client-service.ts';
-import type { DiskSample, HostSample, NodeSample } from '../../../../cluster-node/contract/sample.ts';
-import { share } from '../../../../cluster-node/judgement/host-troubles.ts';
+import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import type { DiskSample, HostSample, NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { share } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
 import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientsFigure } from '../status/clients-view.ts';

@@ -4,8 +4,8 @@
  * the previous leader is: the engine killed or stopped it, or it reported that it stepped down.
  */
 
-import type { NodeEvent } from '../../../../cluster-node/contract/admin.ts';
-import { ballotMemberSlot } from '../../../../cluster-node/contract/ballot.ts';
+import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
+import { ballotMemberSlot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 
 export interface LeaderChange {
   readonly clusterId: string;

@@ -1,6 +1,6 @@
 /** Keeps what charts name on their time axis: this console's changes, and upgrades, reboots and new data, whoever made them. */
 import * as z from 'zod';
-import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { type Mark, markSchema } from '../../../contract/history.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { KEPT_DAYS } from '../../../contract/period.ts';

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { type NodeSample, nodeGlanceSchema, type Sample } from '../../../../cluster-node/contract/sample.ts';
+import {
+  type NodeSample,
+  nodeGlanceSchema,
+  type Sample,
+} from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { observedExample } from '../status/observed-example.ts';
 import { Observations } from './observations.ts';
 

@@ -1,7 +1,7 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
-import { Patience } from '../../../../cluster-node/basics/patience.ts';
-import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import { cpuReasons } from '../../../../cluster-node/judgement/host-troubles.ts';
+import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
+import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { cpuReasons } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
 import { orAborted } from '../../../contract/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Listeners } from '../../state/basics/listeners.ts';

@@ -1,6 +1,6 @@
 /** Tells from a node's successive samples whether its disk is slow. Pure. */
-import { SLOW_SYNC_MS } from '../../../../cluster-node/contract/conditions.ts';
-import type { Latency } from '../../../../cluster-node/contract/sample.ts';
+import { SLOW_SYNC_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Latency } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 
 /** One slow second says nothing about the next. */
 const SLOW_SAMPLES = 3;

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { NodeEvent } from '../../../../cluster-node/contract/admin.ts';
-import { ballotOf } from '../../../../cluster-node/contract/ballot.ts';
+import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
+import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { NOW, nodeIdOf } from '../status/observed-example.ts';

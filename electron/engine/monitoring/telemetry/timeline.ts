@@ -5,9 +5,9 @@
  */
 
 import * as z from 'zod';
-import type { NodeEvent } from '../../../../cluster-node/contract/admin.ts';
-import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/admin.ts';
+import { formatBallot } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { TimelineEvent } from '../../../contract/timeline-event.ts';
 import type { AgentState, ReceivedNodeEvents } from '../../hosts/agents/agent-session.ts';

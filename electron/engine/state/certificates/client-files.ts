@@ -5,7 +5,12 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isRevoked, lastCommonName, plainSerial, type Revoked } from '../../../../cluster-node/contract/trust.ts';
+import {
+  isRevoked,
+  lastCommonName,
+  plainSerial,
+  type Revoked,
+} from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { IssuedCertificate } from '../../../contract/cas.ts';
 import { attempt } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';

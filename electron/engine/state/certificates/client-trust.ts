@@ -1,8 +1,8 @@
 /** What a change of a cluster's further authorities or revoked certificates means. It changes nothing. */
 import { X509Certificate } from 'node:crypto';
-import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
-import { isRevoked, plainSerial, REVOKED_AT_MOST } from '../../../../cluster-node/contract/trust.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { isRevoked, plainSerial, REVOKED_AT_MOST } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { CLIENT_CAS_AT_MOST, type Revocation, type TrustChange } from '../../../contract/cas.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { badCa, isIssuedBy, readCertificates, subjectOf } from './ca-files.ts';

@@ -9,8 +9,8 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
-import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';

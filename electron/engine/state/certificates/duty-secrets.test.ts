@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { dutiesOf, keepSecrets } from './duty-secrets.ts';
 

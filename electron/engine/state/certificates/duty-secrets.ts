@@ -2,7 +2,12 @@
 import { hash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Duties, type DutiesFile, dutiesText, secretsSchema } from '../../../../cluster-node/contract/duties.ts';
+import {
+  type Duties,
+  type DutiesFile,
+  dutiesText,
+  secretsSchema,
+} from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { jsonAs } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';

@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import { duplexPair } from 'node:stream';
 import tls from 'node:tls';
 import * as z from 'zod';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { IntermediateView } from '../../../contract/cas.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCa, isIssuedBy, oneLine, subjectOf } from './ca-files.ts';

@@ -6,7 +6,7 @@
 
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { decodeText } from '../../../contract/text-file.ts';
 import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import { certificatesIn, type KeyPair } from './certificates.ts';

@@ -1,6 +1,9 @@
 /** Which names the certificates of a node carry. */
 import { X509Certificate } from 'node:crypto';
-import { clientAddressOf, type NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import {
+  clientAddressOf,
+  type NodeAddresses,
+} from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
 

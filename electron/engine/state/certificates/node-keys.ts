@@ -1,5 +1,5 @@
 /** Which certificates a node has in each phase of a replacement, and who signs them. */
-import type { NodeTrust } from '../../../../cluster-node/contract/trust.ts';
+import type { NodeTrust } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { certificatesIn, issue, type KeyPair } from './certificates.ts';
 import type { ClusterIssuers } from './cluster-issuers.ts';

@@ -1,4 +1,4 @@
-/** How long the engine waits without any progress, in milliseconds. `cluster-node/basics/patience.ts` counts that time. */
+/** How long the engine waits without any progress, in milliseconds. `cluster-node/shared/basics/patience.ts` counts that time. */
 export const limitMs = {
   /** For the next sample of each host, which comes once a second. */
   nextSample: 1500,

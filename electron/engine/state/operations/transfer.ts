@@ -1,6 +1,6 @@
 /** Reports the progress of a transfer: "34 MiB of 121 MiB, 8 MiB/s, 11 s left". */
 
-import { formatBytes, formatTimeLeft } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatTimeLeft } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { StepReport } from './operations.ts';
 
 export interface Transferred {

@@ -1,19 +1,19 @@
 /** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { clusterSettingsSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
-import { dutiesSchema } from '../../../../cluster-node/contract/duties.ts';
-import { generationSchema } from '../../../../cluster-node/contract/generation.ts';
+import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { dutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { generationSchema } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   clientAddressOf,
   clientEndpointOf,
   type NodeAddresses,
-} from '../../../../cluster-node/contract/node-addresses.ts';
+} from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   listeningSchema,
   type MemberAddress,
   memberAddressSchema,
-} from '../../../../cluster-node/contract/node-config.ts';
+} from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { revocationSchema } from '../../../contract/cas.ts';
 import { engineConsentSchema } from '../../../contract/consent.ts';
 import {

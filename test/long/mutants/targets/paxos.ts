@@ -4,7 +4,7 @@ export const paxos: Target = {
   sources: ['cluster-node/paxos/**/*.ts'],
   tests: [
     'cluster-node/paxos/**/*.test.ts',
-    'cluster-node/runtime/loop/core-loop.test.ts',
+    'cluster-node/server/loop/core-loop.test.ts',
     'test/**/scenarios/scenarios.test.ts',
   ],
   lastTests: ['test/**/simulation/simulation.test.ts'],

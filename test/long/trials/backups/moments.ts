@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { restorableSchema } from '../../../../cluster-node/contract/periods.ts';
+import { restorableSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { backupManifestSchema } from '../../../../electron/contract/backup.ts';
 import { until } from '../../../fixtures/until.ts';
 import { buildGoProgram } from '../../../bench/go-program.ts';

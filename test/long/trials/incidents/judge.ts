@@ -1,5 +1,5 @@
 /** Compares what Synod said with what was really done, and with the record of the independent client. */
-import { isOutage } from '../../../../cluster-node/contract/conditions.ts';
+import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Explanation, Finding } from '../../../../electron/contract/causes.ts';
 import type { Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';

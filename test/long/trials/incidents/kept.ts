@@ -1,7 +1,7 @@
 /** Keeps a trial with its bundle, so that a rule can be mended without making the incident again. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterTrend } from '../../../../cluster-node/judgement/cluster-trend.ts';
+import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { readBundle } from '../../../../electron/contract/bundle.ts';
 import { type Facts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
 import { thresholdsSchema } from '../../../../electron/contract/incidents.ts';

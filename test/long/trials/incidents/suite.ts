@@ -34,7 +34,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect, parseArgs } from 'node:util';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { labObstacle } from '../../../lab/obstacle.ts';
 import { type Drilled, describeDrilled, drillOf, hasFault } from './drilled.ts';
 import { keep, keptIn } from './kept.ts';

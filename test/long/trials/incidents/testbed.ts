@@ -1,7 +1,7 @@
 /** Three hosts of the lab with a cluster under systemd, a console that can be closed, and an independent client. */
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
+import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import type { KeyPair } from '../../../../electron/engine/state/certificates/certificates.ts';

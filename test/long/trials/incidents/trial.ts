@@ -1,6 +1,6 @@
 /** Makes one incident, heals it, and collects what Synod and the independent client saw of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Explanation } from '../../../../electron/contract/causes.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';

@@ -1,7 +1,7 @@
 /** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-scripts.ts` have them. */
-import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
-import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
   fenceData,
   lostBirth,

@@ -1,5 +1,5 @@
 /** One simulated host: files, power, network, and the service manager of its nodes. */
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { GatheredFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
 import type { Keeper } from '../node/keeper.ts';
 import type { Machine } from '../node/machine.ts';

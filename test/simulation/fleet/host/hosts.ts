@@ -1,9 +1,9 @@
 /** The simulated hosts of one world, and each console's way to them. A console finds a host by its address. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { readFileSync } from 'node:fs';
-import type { Random } from '../../../../cluster-node/basics/random.ts';
-import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
 import type { Script, ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import type {

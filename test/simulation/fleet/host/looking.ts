@@ -1,6 +1,10 @@
 /** The simulated scripts that examine a host. */
 import { createHash } from 'node:crypto';
-import { KNOWN_DISKS_FILE, nodeLayout, SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  KNOWN_DISKS_FILE,
+  nodeLayout,
+  SYSTEM_USER,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
 import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';

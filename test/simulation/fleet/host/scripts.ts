@@ -1,9 +1,9 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
-import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
-import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
-import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { FILE_END, partStart } from '../../../../cluster-node/formats/file-stream.ts';
+import { NOTE_ENDING, noteIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { FILE_END, partStart } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   backupJob,
   listBackups,

@@ -1,7 +1,7 @@
 /** The steps of a host's plan on a simulated host, as `step-script.ts` does them. */
-import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
-import { SET_ASIDE_PREFIX, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
+import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { SET_ASIDE_PREFIX, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type StepsInput, USER_COMMENT } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import type { Access } from '../../../../electron/engine/changes/install/plan/resources.ts';

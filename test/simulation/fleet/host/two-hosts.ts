@@ -1,8 +1,8 @@
 /** Plays one story on a real SSH host and on a simulated one, and notes what each shows. */
 import { globSync, lstatSync, mkdtempSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import { type HostPlace, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
 import type { HostSession, RunOptions } from '../../../../electron/engine/hosts/port/transport.ts';
 import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';

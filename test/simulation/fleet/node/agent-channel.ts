@@ -1,16 +1,16 @@
 /** The channel over which the engine's real `Agents` talk to a simulated agent, in lines of JSON. */
 import { Readable, Writable } from 'node:stream';
-import { VERSION } from '../../../../cluster-node/basics/version.ts';
+import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
 import {
   AGENT_PROTOCOL_VERSION,
   type AgentCall,
   type AgentMessage,
   agentCalls,
   agentRequestSchema,
-} from '../../../../cluster-node/contract/agent.ts';
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import { CallFailedError } from '../../../../cluster-node/supervisor/socket-call.ts';
+} from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
+import { CallFailedError } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
 import { SimulatedAgent } from './agent.ts';
 import type { Keeper } from './keeper.ts';

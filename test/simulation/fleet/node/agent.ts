@@ -1,9 +1,14 @@
 /** The agent of a simulated host: the calls of contract/agent.ts, and what it reports each second. */
 import { posix } from 'node:path';
-import type { AgentCall, AgentMessage, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import { type PlaceName, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
-import type { HostSample } from '../../../../cluster-node/contract/sample.ts';
-import { failCall } from '../../../../cluster-node/supervisor/socket-call.ts';
+import type {
+  AgentCall,
+  AgentMessage,
+  AgentParams,
+  AgentResult,
+} from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import { type PlaceName, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readInstalled } from './data-folder.ts';
 import type { Keeper } from './keeper.ts';
 import type { NodeProcess } from './process.ts';

@@ -1,5 +1,5 @@
 /** The one thing that a recovery reads in a node's flight record: when the node had every acknowledged write. */
-import type { DiskSurvey } from '../../../../cluster-node/contract/salvage.ts';
+import type { DiskSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type Files, textAt } from './machine.ts';
 
 type Time = DiskSurvey['caughtUp'][number];

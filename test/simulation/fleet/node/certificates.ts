@@ -1,16 +1,16 @@
 /** The certificates that a simulated node uses. They are real ones, and what TLS would check of them is checked here. */
 import { createHash, createPrivateKey, type X509Certificate } from 'node:crypto';
 import { posix } from 'node:path';
-import type { LoadedCertificates } from '../../../../cluster-node/contract/sample.ts';
+import type { LoadedCertificates } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import {
   isRevoked,
   NO_TRUST,
   type NodeTrust,
   nodeTrustSchema,
   TRUST_FILE,
-} from '../../../../cluster-node/contract/trust.ts';
-import { certificatesIn } from '../../../../cluster-node/net/current-tls.ts';
-import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
+} from '../../../../cluster-node/shared/contract/cluster/trust.ts';
+import { certificatesIn } from '../../../../cluster-node/server/net/current-tls.ts';
+import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
 import type { Installed } from './data-folder.ts';
 import { textAt } from './machine.ts';
 

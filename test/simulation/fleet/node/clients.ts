@@ -2,10 +2,10 @@
  * Clients of a simulated cluster, with their own record: which writes were acknowledged, when nobody served them, and
  * who believed to hold the lock. They know every node that runs, of any generation, as a stale list of endpoints would.
  */
-import { LeaseRenewals } from '../../../../cluster-node/api/lease-renewals.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import { Compare_CompareTarget, PutRequest, TxnRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
-import type { Operation } from '../../../../cluster-node/machine/command.ts';
+import { LeaseRenewals } from '../../../../cluster-node/server/api/lease-renewals.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { Compare_CompareTarget, PutRequest, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import type { Operation } from '../../../../cluster-node/kv/command.ts';
 import type { Location } from './machine.ts';
 import { reaches } from './network.ts';
 import type { SimulatedNodes } from './nodes.ts';

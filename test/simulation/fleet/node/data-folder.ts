@@ -4,27 +4,27 @@
  */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import {
   type Configuration,
   decodeConfiguration,
   firstConfiguration,
-} from '../../../../cluster-node/contract/configuration.ts';
-import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
+} from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   type MemberAddress,
   namedIn,
   type NodeConfig,
   nodeConfigSchema,
-} from '../../../../cluster-node/contract/node-config.ts';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { KeyValueMachine } from '../../../../cluster-node/machine/machine.ts';
+} from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import type { RecoveredState } from '../../../../cluster-node/paxos/interface.ts';
-import { ConfigError } from '../../../../cluster-node/runtime/birth/load-config.ts';
-import { refuseLessThanSeed } from '../../../../cluster-node/runtime/birth/seed.ts';
-import { asSeed, leaveSlotZero } from '../../../../cluster-node/runtime/birth/seed-content.ts';
-import { configurationAfter } from '../../../../cluster-node/runtime/members/membership.ts';
-import type { InstalledState } from '../../../../cluster-node/runtime/state/snapshots.ts';
+import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
+import { refuseLessThanSeed } from '../../../../cluster-node/server/birth/seed.ts';
+import { asSeed, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
+import { configurationAfter } from '../../../../cluster-node/server/members/membership.ts';
+import type { InstalledState } from '../../../../cluster-node/server/state/snapshots.ts';
 import { type Birth, checkBirth } from '../../../../cluster-node/storage/birth.ts';
 import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
 import { MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';

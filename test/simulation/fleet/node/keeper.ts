@@ -1,8 +1,13 @@
 /** The service manager of one simulated host. It knows the nodes by their folders, in both places. */
 import { posix } from 'node:path';
-import { type HostPlace, hostPlace, type PlaceName, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
-import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import { failCall } from '../../../../cluster-node/supervisor/socket-call.ts';
+import {
+  type HostPlace,
+  hostPlace,
+  type PlaceName,
+  wantsOf,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import type { Machine } from './machine.ts';
 import type { Binding } from './network.ts';
 import type { NodeProcess, World } from './process.ts';

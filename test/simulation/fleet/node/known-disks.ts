@@ -1,5 +1,5 @@
 /** The disks that a node's peers had when it met them. A member that returns with another or an older one is refused. */
-import { KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
+import { KNOWN_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   type DisksByMember,
   encodeKnownDisks,

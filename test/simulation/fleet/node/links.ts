@@ -2,16 +2,16 @@
  * A simulated node's connections to its peers, by the rules of peer/transport.ts: one for each ordered pair, and only
  * if address, certificates, cluster, generation and disk fit. Messages travel as values.
  */
-import type { Configuration } from '../../../../cluster-node/contract/configuration.ts';
-import { supersedes } from '../../../../cluster-node/contract/generation.ts';
-import type { MemberCall } from '../../../../cluster-node/contract/member-call.ts';
-import type { PeerMessage } from '../../../../cluster-node/contract/peer.ts';
-import { OWN_RELEASE } from '../../../../cluster-node/contract/peer-release.ts';
-import type { PeerAddress } from '../../../../cluster-node/peer/outbound-link.ts';
-import type { Alarms } from '../../../../cluster-node/runtime/events/alarms.ts';
-import { FormerQuorum } from '../../../../cluster-node/runtime/members/former-quorum.ts';
-import type { Membership } from '../../../../cluster-node/runtime/members/membership.ts';
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { Configuration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { supersedes } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { MemberCall } from '../../../../cluster-node/shared/contract/calls/member-call.ts';
+import type { PeerMessage } from '../../../../cluster-node/shared/contract/cluster/peer.ts';
+import { OWN_RELEASE } from '../../../../cluster-node/shared/contract/cluster/peer-release.ts';
+import type { PeerAddress } from '../../../../cluster-node/server/peer/outbound-link.ts';
+import type { Alarms } from '../../../../cluster-node/server/events/alarms.ts';
+import { FormerQuorum } from '../../../../cluster-node/server/members/former-quorum.ts';
+import type { Membership } from '../../../../cluster-node/server/members/membership.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { KnownDisk } from '../../../../cluster-node/storage/notes.ts';
 import { type Tls, tlsErrorOf } from './certificates.ts';
 import type { Installed } from './data-folder.ts';

@@ -1,9 +1,9 @@
 /** A node's log: the simulator's disk, whose synced records are also the lines of a file in the data folder. */
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { DurableRecord } from '../../../../cluster-node/paxos/interface.ts';
-import type { CoreParts } from '../../../../cluster-node/runtime/loop/core-loop.ts';
-import { MemoryDisk } from '../../../../cluster-node/simulator/memory-disk.ts';
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { CoreParts } from '../../../../cluster-node/server/loop/core-loop.ts';
+import { MemoryDisk } from '../../../../cluster-node/programs/simulator/memory-disk.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { segmentFile } from '../../../../cluster-node/storage/log/commands.ts';
 import { type Files, textAt } from './machine.ts';
 

@@ -1,5 +1,5 @@
 /** Who listens at which address and port, and who reaches whom. */
-import { isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
+import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { Location, Machine } from './machine.ts';
 
 export interface Binding {

@@ -1,10 +1,10 @@
 /** Simulated nodes on bare machines, installed with the files of the engine's plan and watched by its real agent sessions. */
 import { createHash } from 'node:crypto';
 import { pino } from 'pino';
-import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
-import type { Generation } from '../../../../cluster-node/contract/generation.ts';
-import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import type { MemberAddress } from '../../../../cluster-node/contract/node-config.ts';
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
+import type { Generation } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { MemberAddress } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import { Agents, agentTarget } from '../../../../electron/engine/hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/monitoring/status/cluster-status.ts';

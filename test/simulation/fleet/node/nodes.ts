@@ -2,8 +2,8 @@
  * All simulated nodes of one world. They run the node's real code, which uses the global timers and clocks: those must
  * be virtual, and follow the scheduler.
  */
-import type { Random } from '../../../../cluster-node/basics/random.ts';
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
 import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
 import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';

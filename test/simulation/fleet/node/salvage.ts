@@ -1,8 +1,11 @@
 /** `synod-node salvage` on simulated data folders, with the results of inspect/salvage/. */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { decodeConfiguration, isConfigurationValue } from '../../../../cluster-node/contract/configuration.ts';
-import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import {
+  decodeConfiguration,
+  isConfigurationValue,
+} from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   addSlot,
   type BuildOrder,
@@ -11,12 +14,12 @@ import {
   type Salvaged,
   type SalvageSource,
   type SlotRange,
-} from '../../../../cluster-node/contract/salvage.ts';
-import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
-import { encodeEntries } from '../../../../cluster-node/inspect/salvage/entries.ts';
-import { KeyValueMachine } from '../../../../cluster-node/machine/machine.ts';
-import { shownValue } from '../../../../cluster-node/runtime/admin/shown-value.ts';
-import { asSeed, leaveSlotZero } from '../../../../cluster-node/runtime/birth/seed-content.ts';
+} from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import { encodeEntries } from '../../../../cluster-node/programs/inspect/salvage/entries.ts';
+import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
+import { shownValue } from '../../../../cluster-node/server/admin/shown-value.ts';
+import { asSeed, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
 import { readSafeInteger } from '../../../../cluster-node/storage/safe-integer.ts';
 import type { Superblock } from '../../../../cluster-node/storage/superblock.ts';
 import { caughtUpTimes } from './caught-up.ts';

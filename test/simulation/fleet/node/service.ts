@@ -1,13 +1,13 @@
 /** The service manager's care for one node: it starts the process, and starts it again by the real restart policy. */
-import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
-import type { NodePlace } from '../../../../cluster-node/contract/host-layout.ts';
-import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import { ConfigError } from '../../../../cluster-node/runtime/birth/load-config.ts';
-import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
+import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import type { NodePlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
+import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
 import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
 import { SupersededError } from '../../../../cluster-node/storage/superseded.ts';
-import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/supervisor/restart-policy.ts';
-import { CallFailedError, failCall } from '../../../../cluster-node/supervisor/socket-call.ts';
+import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/programs/supervisor/restart-policy.ts';
+import { CallFailedError, failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readCertificates } from './certificates.ts';
 import { openDataFolder, readInstalled } from './data-folder.ts';
 import type { Machine } from './machine.ts';

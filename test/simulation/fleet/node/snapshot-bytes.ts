@@ -1,7 +1,13 @@
 /** Snapshot files in the real format, as bytes in memory. No simulated disk changes a byte, so checksums are not read. */
-import { type Configuration, encodeConfiguration } from '../../../../cluster-node/contract/configuration.ts';
-import { SNAPSHOT_PREAMBLE_BYTES, snapshotSlotIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
-import type { KeyValueMachine } from '../../../../cluster-node/machine/machine.ts';
+import {
+  type Configuration,
+  encodeConfiguration,
+} from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import {
+  SNAPSHOT_PREAMBLE_BYTES,
+  snapshotSlotIn,
+} from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import type { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
 import { SnapshotEncoder, type SnapshotHeader } from '../../../../cluster-node/storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../../cluster-node/storage/snapshot-store.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 
 /** What the replacements of Node's timers, files and cryptography are made with. */
 export interface Runtime {

@@ -5,7 +5,7 @@
  * It replaces globals: only one may be installed in a thread, and nothing else should run there meanwhile.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import { replaceCrypto } from './crypto.ts';
 import { replaceFiles } from './files.ts';
 import { functionOf, redirect } from './redirect.ts';

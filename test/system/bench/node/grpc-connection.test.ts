@@ -2,7 +2,7 @@
 import http2, { type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RangeRequest, RangeResponse } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { RangeRequest, RangeResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { hasEtcd, startEtcd } from '../../../fixtures/etcd/real-etcd.ts';
 import { connectGrpc, grpcMessage } from '../../../bench/node/grpc-connection.ts';
 import { LoadClient } from '../../../bench/node/load-client.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
-import { restorableSchema } from '../../../../cluster-node/contract/periods.ts';
+import { restorableSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { copyWithSmallRuntime } from '../../../fixtures/light.ts';
 import { COMMIT_OF, releasedCommand } from '../../../fixtures/released-bundle.ts';
 import { until } from '../../../fixtures/until.ts';

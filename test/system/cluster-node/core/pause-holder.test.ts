@@ -5,21 +5,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { until } from '../../../fixtures/until.ts';
-import { nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
+import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   findPause,
   holdPause,
   NOT_NOTED_EXIT_CODE,
   type Pause,
   pauseArguments,
-} from '../../../../cluster-node/supervisor/pause-holder.ts';
-import { uptimeMs } from '../../../../cluster-node/supervisor/pause-note.ts';
+} from '../../../../cluster-node/programs/supervisor/pause-holder.ts';
+import { uptimeMs } from '../../../../cluster-node/programs/supervisor/pause-note.ts';
 import {
   identify,
   isAlive,
   isStopped,
   type ProcessIdentity,
-} from '../../../../cluster-node/supervisor/process-identity.ts';
+} from '../../../../cluster-node/programs/supervisor/process-identity.ts';
 
 let child: ChildProcess;
 let node: ProcessIdentity;

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { memberIdOf } from '../../../../cluster-node/api/identity.ts';
-import { AlarmType } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { memberIdOf } from '../../../../cluster-node/server/api/identity.ts';
+import { AlarmType } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { measured } from '../../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { Load } from '../../../fixtures/crash/load.ts';

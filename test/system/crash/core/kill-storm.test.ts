@@ -1,7 +1,7 @@
 /** `kill -9` again and again under load: one follower, the leader, two at once, all at once. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { Random } from '../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { measured } from '../../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { Load } from '../../../fixtures/crash/load.ts';

@@ -4,7 +4,7 @@
  * end of the lease the links heal without anybody's doing.
  */
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { expectQuick } from '../../../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { Load } from '../../../fixtures/crash/load.ts';

@@ -1,9 +1,9 @@
 /** Power cuts under load, of one node or of all: killed, and what was not on disk is lost, torn or kept as chance will have it. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Random } from '../../../../cluster-node/basics/random.ts';
-import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
-import { nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
+import { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { measured } from '../../../fixtures/measured.ts';
 import { LOSE_ALL, randomOutcome } from '../../../fixtures/power-cut/disk-model.ts';
 import { createTestCluster, type TestCluster } from '../../../fixtures/test-cluster.ts';

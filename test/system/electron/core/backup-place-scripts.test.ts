@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FileStreamReader } from '../../../../cluster-node/formats/file-stream.ts';
+import { FileStreamReader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   listBackups,
   listPieceFiles,

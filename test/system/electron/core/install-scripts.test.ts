@@ -16,8 +16,8 @@ import {
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { identify } from '../../../../cluster-node/supervisor/process-identity.ts';
+import { type HostPlace, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { identify } from '../../../../cluster-node/programs/supervisor/process-identity.ts';
 import { desiredOfHost } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import { type GoneInput, goneFromHost, residueIn } from '../../../../electron/engine/changes/install/plan/gone.ts';
 import { planHost } from '../../../../electron/engine/changes/install/plan/host-plan.ts';

@@ -1,7 +1,7 @@
 /** Root's scripts run in a real shell, on folders that belong to the node's user. */
 import { describe, expect, it } from 'vitest';
-import { dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
+import { dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
 import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { PutRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { RestoreSource } from '../../../../electron/contract/restore.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';

@@ -6,16 +6,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { type ClientServer, createClientServer } from '../../../../cluster-node/api/client-server.ts';
-import { gatewayCalls } from '../../../../cluster-node/api/plain/gateway-calls.ts';
-import { Tokens } from '../../../../cluster-node/api/tokens.ts';
-import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
-import { HashResponse } from '../../../../cluster-node/contract/etcd/rpc.ts';
-import { type Inspection, inspectionPath, inspections } from '../../../../cluster-node/contract/inspection.ts';
-import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/machine/admin/etcd-auth.ts';
-import { encodeCommand } from '../../../../cluster-node/machine/command.ts';
-import { KeyValueMachine } from '../../../../cluster-node/machine/machine.ts';
-import { shownValue } from '../../../../cluster-node/runtime/admin/shown-value.ts';
+import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { gatewayCalls } from '../../../../cluster-node/server/api/plain/gateway-calls.ts';
+import { Tokens } from '../../../../cluster-node/server/api/tokens.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { HashResponse } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import {
+  type Inspection,
+  inspectionPath,
+  inspections,
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
+import { encodeCommand } from '../../../../cluster-node/kv/command.ts';
+import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
+import { shownValue } from '../../../../cluster-node/server/admin/shown-value.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { AnyClient, base64, enableAuth, type Json } from '../../../fixtures/etcd/any-call.ts';

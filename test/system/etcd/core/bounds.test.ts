@@ -9,9 +9,14 @@ import {
   clientBoundsOf,
   createClientServer,
   defaultClientBounds,
-} from '../../../../cluster-node/api/client-server.ts';
-import { frame } from '../../../../cluster-node/api/grpc-frame.ts';
-import { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../../cluster-node/server/api/client-server.ts';
+import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import {
+  PutRequest,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+} from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { clientApiLeaf, createAuthority, issue } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
 import { until } from '../../../fixtures/until.ts';

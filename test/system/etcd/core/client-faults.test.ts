@@ -5,10 +5,10 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
-import { nodeFaultSchema } from '../../../../cluster-node/contract/fault.ts';
-import { LinkFilter } from '../../../../cluster-node/peer/link-filter.ts';
-import { NodeFaults } from '../../../../cluster-node/runtime/faults/node-faults.ts';
+import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { nodeFaultSchema } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { LinkFilter } from '../../../../cluster-node/server/peer/link-filter.ts';
+import { NodeFaults } from '../../../../cluster-node/server/admin/node-faults.ts';
 import { DiskGate } from '../../../../cluster-node/storage/disk-gate.ts';
 import {
   clientApiLeaf,

@@ -4,11 +4,11 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
-import { frame } from '../../../../cluster-node/api/grpc-frame.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import { PROBE_HEADER } from '../../../../cluster-node/contract/client-calls.ts';
-import { PutRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { PROBE_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
   clientApiLeaf,
   createAuthority,

@@ -1,6 +1,6 @@
 /** The same random requests to a real etcd and to us: the answers must be the same but for ids and terms. */
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import type { EtcdEndpoint } from '../../../../electron/engine/hosts/etcd/open-session.ts';
 import { issue, operatorLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type ClientServer, createClientServer } from '../../../../cluster-node/api/client-server.ts';
+import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { until } from '../../../fixtures/until.ts';
 import { ETCDCTL, hasEtcdctl } from '../../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';

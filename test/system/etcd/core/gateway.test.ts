@@ -5,9 +5,9 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
-import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
-import { PutRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
 

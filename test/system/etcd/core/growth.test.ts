@@ -11,7 +11,7 @@ const inspector = new Session();
 inspector.connect();
 await inspector.post('Profiler.enable');
 await inspector.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-const { createClientServer } = await import('../../../../cluster-node/api/client-server.ts');
+const { createClientServer } = await import('../../../../cluster-node/server/api/client-server.ts');
 const { AnyClient: Client, base64, enableAuth } = await import('../../../fixtures/etcd/any-call.ts');
 const { SingleMachinePort } = await import('../../../fixtures/etcd/single-machine-port.ts');
 

@@ -6,9 +6,9 @@ import {
   type ClientServer,
   createClientServer,
   defaultClientBounds,
-} from '../../../../cluster-node/api/client-server.ts';
-import { frame } from '../../../../cluster-node/api/grpc-frame.ts';
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../../cluster-node/server/api/client-server.ts';
+import { frame } from '../../../../cluster-node/server/api/grpc-frame.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import { AnyClient, base64, type Json } from '../../../fixtures/etcd/any-call.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';

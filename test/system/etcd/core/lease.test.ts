@@ -1,8 +1,8 @@
 /** etcdserverpb.Lease: the same asked of a real etcd and of a node here, and what becomes of keys whose lease is over. */
 import type { Client } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { createClientServer, defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdCallError } from '../../../../electron/engine/hosts/etcd/call-error.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';

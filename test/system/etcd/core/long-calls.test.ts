@@ -1,7 +1,7 @@
 /** Calls that go through the whole store take as long as their client waits. */
 import { Client, credentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
+import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
 
 /** A store that needs `steps` steps, each of which moves the clock by `stepMs`. */

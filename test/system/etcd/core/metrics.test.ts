@@ -4,7 +4,11 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import type tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { type ClientTls, createClientServer, defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
+import {
+  type ClientTls,
+  createClientServer,
+  defaultClientBounds,
+} from '../../../../cluster-node/server/api/client-server.ts';
 import {
   clientApiLeaf,
   createAuthority,

@@ -4,10 +4,10 @@ import {
   type ClientBounds,
   createClientServer,
   defaultClientBounds,
-} from '../../../../cluster-node/api/client-server.ts';
-import { CROWD } from '../../../../cluster-node/api/held-events.ts';
-import { Event } from '../../../../cluster-node/contract/etcd/kv.ts';
-import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+} from '../../../../cluster-node/server/api/client-server.ts';
+import { CROWD } from '../../../../cluster-node/server/api/held-events.ts';
+import { Event } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
+import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { GrpcChannel } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { type Conversation, clientOf, creation, keepAlive, watch } from '../../../fixtures/conversation.ts';
 import { until } from '../../../fixtures/until.ts';

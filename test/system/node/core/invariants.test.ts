@@ -1,12 +1,12 @@
 /** A real node with one planted bug, which begins to act when the process receives SIGUSR2. All else is the product. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
-import { readFatalLine } from '../../../../cluster-node/supervisor/fatal-line.ts';
+import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { readFatalLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
 import { buildNodeBundle } from '../../../fixtures/node-bundle.ts';
 import { createTestCluster, type TestCluster } from '../../../fixtures/test-cluster.ts';
 
 const SWITCH = {
-  file: 'cluster-node/run-node.ts',
+  file: 'cluster-node/main/run-node.ts',
   instead: 'process.umask(0o077);',
   put: "process.umask(0o077); process.on('SIGUSR2', () => { globalThis.isBroken = true; });",
 };
@@ -22,7 +22,7 @@ const BUGS = [
   {
     about: 'applies an entry twice, inside a catch that ignores errors',
     invariant: 'each slot is applied once, in order',
-    file: 'cluster-node/node-loop.ts',
+    file: 'cluster-node/main/node-loop.ts',
     instead: 'state.apply(slot, value),',
     put: '{ if (globalThis.isBroken) try { state.apply(slot - 1, value); } catch {} return state.apply(slot, value); },',
   },
@@ -36,7 +36,7 @@ const BUGS = [
   {
     about: 'has a chosen value changed in memory',
     invariant: 'a chosen value in memory matches its checksum',
-    file: 'cluster-node/runtime/loop/core-loop.ts',
+    file: 'cluster-node/server/loop/core-loop.ts',
     instead: 'this.#decided.push(effect.entry);',
     put: 'this.#decided.push(globalThis.isBroken ? { ...effect.entry, value: effect.entry.value.map((byte) => byte ^ 1) } : effect.entry);',
   },

@@ -5,8 +5,8 @@ import { mkdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
-import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
+import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
+import { dutiesText } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 

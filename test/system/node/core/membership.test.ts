@@ -1,6 +1,6 @@
 /** Members come and go while clients write: real processes, real certificates, the calls that the console makes. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { ConfigurationChange } from '../../../../cluster-node/contract/configuration.ts';
+import type { ConfigurationChange } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { freePorts } from '../../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';

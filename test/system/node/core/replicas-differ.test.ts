@@ -2,10 +2,10 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
+import { KNOWN_DISKS_FILE } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
-import { surveyDisk } from '../../../../cluster-node/inspect/salvage/survey.ts';
+import { surveyDisk } from '../../../../cluster-node/programs/inspect/salvage/survey.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 30_000 });
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {

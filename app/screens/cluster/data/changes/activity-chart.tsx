@@ -1,7 +1,7 @@
 /** Puts and deletes over time. Each has its own scale, so that a deletion shows beside many puts. Dragging selects a period. */
 import { useMemo } from 'react';
-import type { Bucket } from '../../../../../cluster-node/contract/key-changes.ts';
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import type { Bucket } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { RecordingContext } from '../../../../charts/chart-context.ts';
 import { Crosshair } from '../../../../charts/crosshair.tsx';

@@ -1,6 +1,6 @@
 import { Undo2 } from 'lucide-react';
 import type { ReactNode } from 'react';
-import type { ListedChange } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { ListedChange } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
   byText,
   changedKeysText,

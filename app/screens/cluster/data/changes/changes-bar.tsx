@@ -1,7 +1,7 @@
 /** Selects which changes are shown: prefix, author, period and kind. */
 import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { addressWith, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckField } from '../../../../ui/check-field.tsx';

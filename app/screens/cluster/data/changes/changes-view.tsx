@@ -2,7 +2,7 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { ChangeList } from '../../../../../electron/contract/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';

@@ -1,5 +1,5 @@
 /** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
-import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { readTime } from '../../../../../electron/contract/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';

@@ -1,6 +1,6 @@
 /** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
 import { useEffect, useRef, useState } from 'react';
-import { type UndoTallies, writtenFates } from '../../../../../cluster-node/contract/key-changes.ts';
+import { type UndoTallies, writtenFates } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
   keysLeft,
   leftAlone,

@@ -1,7 +1,7 @@
 /** What an undo takes back: given revisions, or the changes since a time that a form describes. */
 import { type ReactNode, useState } from 'react';
-import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
-import type { Spans } from '../../../../../cluster-node/contract/revision-spans.ts';
+import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { Spans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import type { UndoQuestion } from '../../../../../electron/contract/key-undo.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField, useField } from '../../../../ui/field.tsx';

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Timer } from 'lucide-react';
 import { useState } from 'react';
-import { leaseIdSchema } from '../../../../../cluster-node/contract/inspection.ts';
+import { leaseIdSchema } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { linkToKey, linkToLock } from '../../../../route/data-places.ts';
 import { calls } from '../../../../state/calls.ts';
 import { Busy } from '../../../../ui/busy.tsx';

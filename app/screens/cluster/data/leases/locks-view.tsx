@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { Crown, Lock } from 'lucide-react';
 import { useState } from 'react';
-import { clientName } from '../../../../../cluster-node/contract/client-calls.ts';
-import { type ListedLock, SHOWN_PLACES } from '../../../../../cluster-node/contract/inspection.ts';
+import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { type ListedLock, SHOWN_PLACES } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { linkToLease } from '../../../../route/data-places.ts';
 import { calls } from '../../../../state/calls.ts';
 import { Busy } from '../../../../ui/busy.tsx';

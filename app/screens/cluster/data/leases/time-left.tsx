@@ -1,5 +1,5 @@
-import type { ListedLease } from '../../../../../cluster-node/contract/inspection.ts';
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import type { ListedLease } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { Unknown } from '../../../../ui/figures.tsx';
 
 /** Leases and locks on the screen are read again this often. */

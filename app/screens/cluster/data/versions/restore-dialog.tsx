@@ -1,4 +1,4 @@
-import type { KeyVersion } from '../../../../../cluster-node/contract/inspection.ts';
+import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { leaseWarnings } from '../../../../../electron/contract/key-history.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';

@@ -1,7 +1,7 @@
 import { GitCompareArrows } from 'lucide-react';
-import type { KeyVersion } from '../../../../../cluster-node/contract/inspection.ts';
-import type { Stamp } from '../../../../../cluster-node/contract/stamp.ts';
-import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import type { Stamp } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { byText, NOT_RECORDED, whyText } from '../../../../../electron/contract/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Fault } from '../../../../../cluster-node/contract/fault.ts';
-import { faultKinds } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import type { Fault } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import { faultKinds } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../contract/actions.ts';
 import { faultFields } from '../../../../contract/fault-forms.ts';
 import { between, isolate } from '../../../../contract/partitions.ts';

@@ -1,10 +1,15 @@
 /** The action for a fault between clients and nodes. Each node holds it, or the kernel of its host. */
-import { type Fault, type FaultOf, faultSchema, faultTitle } from '../../../../../cluster-node/contract/fault.ts';
-import { type FaultLayer, layerWords } from '../../../../../cluster-node/contract/fault-description.ts';
-import { layersOf } from '../../../../../cluster-node/contract/fault-kinds.ts';
-import { EVERYWHERE, isNetwork } from '../../../../../cluster-node/contract/fault-traffic.ts';
-import { clientAddressOf, isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import {
+  type Fault,
+  type FaultOf,
+  faultSchema,
+  faultTitle,
+} from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import { type FaultLayer, layerWords } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { layersOf } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { EVERYWHERE, isNetwork } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { clientAddressOf, isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { networkFields } from '../../../../contract/host-network.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';

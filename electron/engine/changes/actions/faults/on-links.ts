@@ -1,8 +1,13 @@
 /** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
-import { type Fault, type FaultOf, faultName, faultSchema } from '../../../../../cluster-node/contract/fault.ts';
-import type { LinkFaultDescription } from '../../../../../cluster-node/contract/fault-description.ts';
-import { faultDescriptions, type KindIn } from '../../../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import {
+  type Fault,
+  type FaultOf,
+  faultName,
+  faultSchema,
+} from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { LinkFaultDescription } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultDescriptions, type KindIn } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';

@@ -5,10 +5,10 @@ import {
   type FaultOf,
   faultName,
   faultSchema,
-} from '../../../../../cluster-node/contract/fault.ts';
-import type { NodeFaultDescription } from '../../../../../cluster-node/contract/fault-description.ts';
-import { faultDescriptions } from '../../../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+} from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { NodeFaultDescription } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultDescriptions } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';

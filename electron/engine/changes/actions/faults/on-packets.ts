@@ -1,7 +1,12 @@
 /** The action for a fault of the packets between nodes. The kernel at the receiving end of each link holds it. */
-import { type FaultOf, faultSchema, type KernelFault, type Link } from '../../../../../cluster-node/contract/fault.ts';
-import type { PacketAim } from '../../../../../cluster-node/contract/fault-traffic.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import {
+  type FaultOf,
+  faultSchema,
+  type KernelFault,
+  type Link,
+} from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { PacketAim } from '../../../../../cluster-node/shared/contract/faults/fault-traffic.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';

@@ -1,8 +1,8 @@
 /** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Proof } from '../../../../../cluster-node/contract/fault-description.ts';
-import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { Proof } from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { FaultPort } from '../fault-port.ts';

@@ -1,12 +1,12 @@
 /** Shared by the faults of packets and of clients. */
-import { type Fault, faultName } from '../../../../../cluster-node/contract/fault.ts';
+import { type Fault, faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import {
   type FaultLayer,
   layerWords,
   type Proof,
   type TrafficFaultDescription,
-} from '../../../../../cluster-node/contract/fault-description.ts';
-import { faultDescriptions, type KindIn } from '../../../../../cluster-node/contract/fault-kinds.ts';
+} from '../../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import { faultDescriptions, type KindIn } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { holdingFaults } from '../../../monitoring/status/observed-cluster.ts';

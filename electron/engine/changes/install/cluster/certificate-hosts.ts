@@ -1,5 +1,5 @@
 /** The steps that bring a cluster's nodes their certificates. Nodes that are down are started with them. */
-import { formatDuration, listed, roughly } from '../../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import type { NodeKeys, Renews } from '../../../state/certificates/node-keys.ts';

@@ -3,8 +3,13 @@
  * gets the file with the next apply.
  */
 
-import { type Duties, type DutiesFile, dutiesText, type Secrets } from '../../../../../cluster-node/contract/duties.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import {
+  type Duties,
+  type DutiesFile,
+  dutiesText,
+  type Secrets,
+} from '../../../../../cluster-node/shared/contract/services/duties.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { dutiesOf, keepSecrets } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { StepResult } from '../../../state/operations/operations.ts';

@@ -1,6 +1,6 @@
 /** The steps that keep a node from being installed again on a host that has lost it. */
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { advice, objections } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { refusedBy } from '../../runner/admission.ts';

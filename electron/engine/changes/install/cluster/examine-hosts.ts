@@ -1,5 +1,5 @@
 /** Examines hosts for a plan, and decides what a host that does not answer means for it. */
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type FailureFacts, failureOf } from '../../../state/failures/failure.ts';

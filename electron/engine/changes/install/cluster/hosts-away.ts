@@ -1,6 +1,6 @@
 /** Decides whether a rollout may go on without hosts that do not answer, and says what is left for them. */
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { wayWithoutQuorum } from '../../../monitoring/status/lost-quorum.ts';

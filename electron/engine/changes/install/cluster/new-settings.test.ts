@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterSettings } from '../../../../../cluster-node/contract/cluster-settings.ts';
+import type { ClusterSettings } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-example.ts';
 import { settingLosses, settingRefusals } from './new-settings.ts';

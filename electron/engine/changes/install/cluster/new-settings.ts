@@ -6,9 +6,9 @@ import {
   DEFAULT_REQUEST_BYTES,
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
-} from '../../../../../cluster-node/contract/cluster-settings.ts';
-import type { NodeSample } from '../../../../../cluster-node/contract/sample.ts';
-import { formatBytes, formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type SettingName, settingNames, settingTexts } from '../../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, asLoss } from '../../../state/failures/pure/advice.ts';

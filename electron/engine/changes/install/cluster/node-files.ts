@@ -2,7 +2,7 @@
  * The step that brings running nodes files which they follow: certificates, trust or duties. It writes only those,
  * whatever else is pending, and needs no quorum. A host that fails is left out with its reason, and the others go on.
  */
-import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';

@@ -1,6 +1,6 @@
 /** The steps that changes of a whole cluster are made of. See `clusters/provisioning.ts` for their order. */
 
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';

@@ -1,5 +1,5 @@
 /** What a plan says about a company's authorities. */
-import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
+import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
 import { clientCasIn, sayClientCas } from '../../../state/certificates/client-trust.ts';
 import type { ClusterKeys } from '../../../state/certificates/cluster-keys.ts';

@@ -3,9 +3,12 @@
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
 import type * as z from 'zod';
-import { dutiesText } from '../../../../../cluster-node/contract/duties.ts';
-import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
-import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../../cluster-node/contract/node-config.ts';
+import { dutiesText } from '../../../../../cluster-node/shared/contract/services/duties.ts';
+import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import {
+  DEFAULT_ELECTION_TIMEOUT_MS,
+  DEFAULT_HEARTBEAT_MS,
+} from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { type ClusterPlan, type clusterRequestSchema } from '../../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';

@@ -1,6 +1,6 @@
 /** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToForget } from '../../../hosts/registry/host-in-use.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../../state/failures/pure/advice.ts';

@@ -3,7 +3,7 @@
  * it has handed over. The next node waits until the previous one has caught up. If a node does not recover, all nodes
  * get their previous files back, and those that the quorum can spare are restarted with them.
  */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consent } from '../../../../contract/consent.ts';
 import { inRestartOrder } from '../../../../contract/restart-order.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';

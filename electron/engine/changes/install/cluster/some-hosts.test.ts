@@ -1,6 +1,6 @@
 /** When an apply may go on without a host that does not answer. */
 import { expect, it } from 'vitest';
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';

@@ -1,5 +1,5 @@
 /** Waits until a host's agent answers. */
-import { Patience } from '../../../../../cluster-node/basics/patience.ts';
+import { Patience } from '../../../../../cluster-node/shared/basics/patience.ts';
 import type { AgentState } from '../../../hosts/agents/agent-session.ts';
 import type { Agents } from '../../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';

@@ -5,7 +5,7 @@
  * files, caches and changes by others are not included.
  */
 import * as z from 'zod';
-import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type HostReader, loginFor } from '../../../hosts/port/host-port.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';

@@ -1,5 +1,5 @@
 /** Finds out whether a node in the system place can get at a data folder. Its unit and its user both limit that. */
-import { SYSTEM_USER } from '../../../../../cluster-node/contract/host-layout.ts';
+import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { type Finding, fail, refusing } from '../plan/check-item.ts';

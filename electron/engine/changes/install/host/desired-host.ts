@@ -1,4 +1,4 @@
-import type { MemberAddress } from '../../../../../cluster-node/contract/node-config.ts';
+import type { MemberAddress } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import type { SeedFile } from '../plan/desired.ts';

@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
 import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';

@@ -4,7 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { type HostPlace, hostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/contract/host-layout.ts';
+import {
+  type HostPlace,
+  hostPlace,
+  KNOWN_DISKS_FILE,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';

@@ -1,7 +1,7 @@
 /** Works out what a node still needs of its host after a look at it, and has that judged. */
 import { isDeepStrictEqual } from 'node:util';
-import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import { listenAddressesOf } from '../../../../../cluster-node/contract/node-addresses.ts';
+import type { HostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { listenAddressesOf } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { Disk } from '../../../hosts/registry/disk.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';

@@ -4,7 +4,7 @@
  * the last line. So it does nothing if it arrives incomplete.
  */
 
-import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
 import { type BadName, parseBadNames, peerNamesLines } from '../../../hosts/registry/own-address.ts';

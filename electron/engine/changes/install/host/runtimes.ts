@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
 import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';

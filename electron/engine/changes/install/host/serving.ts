@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { wayToRenew } from '../../../../contract/certificates.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';

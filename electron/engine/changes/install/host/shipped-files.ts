@@ -4,7 +4,7 @@
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
-import { SYSTEM_USER } from '../../../../../cluster-node/contract/host-layout.ts';
+import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
 import type { Uploaded } from '../../../hosts/port/transport.ts';
 import { enter } from '../../../hosts/ssh/basics/concurrency-limit.ts';

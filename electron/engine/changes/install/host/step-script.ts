@@ -4,10 +4,14 @@
  * renamed, and their folders are synced, so that they survive a power failure. The whole script is one function that
  * is called in the last line. So it does nothing if it arrives incomplete.
  */
-import { BACKUP_FOLDER } from '../../../../../cluster-node/contract/backups.ts';
-import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../../cluster-node/contract/host-layout.ts';
-import { isNodeFolder, NODE_USER_FUNCTIONS } from '../../../../../cluster-node/contract/node-user.ts';
-import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/contract/salvage.ts';
+import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import {
+  type NodePlace,
+  type PlaceName,
+  SET_ASIDE_PREFIX,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { isNodeFolder, NODE_USER_FUNCTIONS } from '../../../../../cluster-node/shared/contract/host/node-user.ts';
+import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
 import type { Script } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';

@@ -4,7 +4,7 @@ import {
   isWildcard,
   listenAddressesOf,
   type NodeAddresses,
-} from '../../../../../cluster-node/contract/node-addresses.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import type { BadName, OwnAddress } from '../../../hosts/registry/own-address.ts';
 import { type Finding, fail, pass, refusing, unknown } from './check-item.ts';

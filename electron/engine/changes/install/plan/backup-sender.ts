@@ -1,5 +1,5 @@
 /**
- * The units that send a node's backups to a folder, in the system place (cluster-node/backups/sender.ts). They do not name
+ * The units that send a node's backups to a folder, in the system place (cluster-node/services/backups/sender.ts). They do not name
  * the folder, so they start while its mount hangs, and another folder needs no apply.
  */
 import {
@@ -7,7 +7,7 @@ import {
   hostPlace,
   type NodePlace,
   SYSTEM_USER,
-} from '../../../../../cluster-node/contract/host-layout.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Resource } from './resources.ts';
 import { socketService } from './socket-service.ts';
 import { hardening, programOf } from './unit.ts';

@@ -3,10 +3,16 @@
  * preview and, with new facts, for the creation itself.
  */
 
-import { type ClusterSettings, metricsListenerOf } from '../../../../../cluster-node/contract/cluster-settings.ts';
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import { clientAddressOf, listenAddressesOf } from '../../../../../cluster-node/contract/node-addresses.ts';
-import { formatDuration, listed, roughly } from '../../../../../cluster-node/contract/wording.ts';
+import {
+  type ClusterSettings,
+  metricsListenerOf,
+} from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  clientAddressOf,
+  listenAddressesOf,
+} from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { formatDuration, listed, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPlan } from '../../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostView } from '../../../../contract/model.ts';

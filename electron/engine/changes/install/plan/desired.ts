@@ -9,14 +9,14 @@ import {
   nodeLayout,
   SYSTEM_USER,
   wantsOf,
-} from '../../../../../cluster-node/contract/host-layout.ts';
-import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   type MemberAddress,
   type NodeConfig,
   nodeConfigSchema,
-} from '../../../../../cluster-node/contract/node-config.ts';
-import { TRUST_FILE } from '../../../../../cluster-node/contract/trust.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
+import { TRUST_FILE } from '../../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { type Labelled, labelOf } from '../../../../contract/labels.ts';
 import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
 import type { Beginning, StoredCluster } from '../../../state/store/records.ts';

@@ -1,5 +1,5 @@
 /** Judges the file system of a folder that a node needs. */
-import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Disk } from '../../../hosts/registry/disk.ts';
 import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
 

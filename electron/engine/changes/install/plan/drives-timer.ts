@@ -4,8 +4,8 @@ import {
   hostPlace,
   type NodePlace,
   SYSTEM_USER,
-} from '../../../../../cluster-node/contract/host-layout.ts';
-import { DRIVES_EVERY_MS } from '../../../../../cluster-node/contract/host-report.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { DRIVES_EVERY_MS } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { Resource } from './resources.ts';
 import { enabledUnits, noUnitFiles, programOf, unitText } from './unit.ts';
 

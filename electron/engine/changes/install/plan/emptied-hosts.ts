@@ -4,8 +4,8 @@
  * such a node looks like any other, so even the first is refused: hosts may be emptied in turn. Pure.
  */
 import * as z from 'zod';
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isUnproven } from '../../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';

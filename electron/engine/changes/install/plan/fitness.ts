@@ -2,8 +2,8 @@
  * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
  * is refused by those with a `refusal`, and warns of the others that fail.
  */
-import { isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFacts } from '../../../../contract/model.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';

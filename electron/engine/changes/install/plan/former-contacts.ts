@@ -6,7 +6,7 @@ import {
   type MemberAddress,
   type NodeConfig,
   nodeConfigSchema,
-} from '../../../../../cluster-node/contract/node-config.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 
 /** The contacts in the file `text`, if they differ from the wanted ones only in former members. Otherwise null. */
 export function equivalentContacts(

@@ -12,7 +12,7 @@ import {
   SYSTEM_USER,
   storageReaderOf,
   wantsOf,
-} from '../../../../../cluster-node/contract/host-layout.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { noDrivesTimer } from './drives-timer.ts';
 import { childrenOf, type ObservedHost, parentOf } from './observed-host.ts';
 import type { Phase, Resource } from './resources.ts';

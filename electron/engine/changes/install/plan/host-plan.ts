@@ -3,7 +3,7 @@
  * no steps if everything is as wanted. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
  * plan with an obstacle is not applied.
  */
-import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { lineDiff } from './line-diff.ts';
 import { childrenOf, type ObservedEntry, type ObservedHost, type ObservedService } from './observed-host.ts';
 import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';

@@ -1,5 +1,5 @@
 /** For tests: a simulated host that executes steps like the script. */
-import { type HostPlace, hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type DesiredInput, desiredOfHost } from './desired.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';

@@ -1,5 +1,5 @@
 /** Judges whether a node in a login's home outlives the logout and a reboot. */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../contract/model.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import { type Finding, fail, pass, refusing, warn } from './check-item.ts';

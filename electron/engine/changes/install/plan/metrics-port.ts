@@ -3,12 +3,12 @@ import {
   type ClusterSettings,
   clusterSettingsSchema,
   metricsListenerOf,
-} from '../../../../../cluster-node/contract/cluster-settings.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import {
   isWildcard,
   listenAddressesOf,
   type NodeAddresses,
-} from '../../../../../cluster-node/contract/node-addresses.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { Listener } from '../../../hosts/registry/facts.ts';
 import { type Finding, fail, refusing } from './check-item.ts';
 import { type FitnessInput, overlaps } from './fitness.ts';

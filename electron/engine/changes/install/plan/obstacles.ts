@@ -8,7 +8,7 @@ import {
   drivesTimerOf,
   type HostPlace,
   storageReaderOf,
-} from '../../../../../cluster-node/contract/host-layout.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Resource } from './resources.ts';
 import { generationIn, setAsideTo } from './set-aside.ts';

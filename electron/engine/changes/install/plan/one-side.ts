@@ -1,5 +1,5 @@
 /** Picks the disks that may be combined. Logs that are known to differ would give a state that never was. Pure. */
-import type { DiskSurvey } from '../../../../../cluster-node/contract/salvage.ts';
+import type { DiskSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 
 interface Compared {
   readonly memberSlot: number;

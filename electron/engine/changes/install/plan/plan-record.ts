@@ -3,7 +3,7 @@
  * steps. Pure.
  */
 import * as z from 'zod';
-import { clusterSettingsSchema } from '../../../../../cluster-node/contract/cluster-settings.ts';
+import { clusterSettingsSchema } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { timeoutsSchema } from '../../../../contract/clusters.ts';
 import { hostNetworkSchema } from '../../../../contract/host-network.ts';
 import {

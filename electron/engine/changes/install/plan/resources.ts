@@ -4,7 +4,7 @@
  * returns steps, which `step-script.ts` executes. Creating, changing and removing nodes only differ in the list of
  * resources.
  */
-import type { NodePlace, NodeUnit } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { NodePlace, NodeUnit } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 export const presentPhases = [
   'System user',

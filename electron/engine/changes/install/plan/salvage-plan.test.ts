@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { firstConfiguration } from '../../../../../cluster-node/contract/configuration.ts';
-import { formatRanges, parseRanges } from '../../../../../cluster-node/contract/salvage.ts';
+import { firstConfiguration } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { formatRanges, parseRanges } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { planSalvage, type SalvagedDisk } from './salvage-plan.ts';
 
 const configurationOf = (slots: readonly number[], configId = 1) => ({

@@ -6,9 +6,17 @@
  * If a slot is known as chosen and no disk has its value, the log ends before it: later writes were executed on a state
  * that nobody has any more.
  */
-import type { Slot } from '../../../../../cluster-node/contract/ballot.ts';
-import { type Configuration, quorumSizesOf, votersOf } from '../../../../../cluster-node/contract/configuration.ts';
-import { addSlot, type DiskSurvey, type SlotRange } from '../../../../../cluster-node/contract/salvage.ts';
+import type { Slot } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  quorumSizesOf,
+  votersOf,
+} from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import {
+  addSlot,
+  type DiskSurvey,
+  type SlotRange,
+} from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { isOdd, type Unused, unusedOf } from './one-side.ts';
 
 export interface SalvagedDisk {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeConfigSchema } from '../../../../../cluster-node/contract/node-config.ts';
+import { nodeConfigSchema } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { desiredOfHost, type SeedFile, seedPath } from './desired.ts';
 import { planHost } from './host-plan.ts';
 import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';

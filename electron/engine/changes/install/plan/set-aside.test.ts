@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { birthOf } from '../../../../../cluster-node/contract/host-layout.ts';
+import { birthOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { desiredOfHost } from './desired.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desiredInput, HostUnderTest, homePath, nodeId, placeOf } from './host-under-test.ts';

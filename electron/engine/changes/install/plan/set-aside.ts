@@ -3,7 +3,7 @@
  * tell: a node writes one for each generation in which it has run.
  */
 import * as z from 'zod';
-import { birthOf, setAsideIn } from '../../../../../cluster-node/contract/host-layout.ts';
+import { birthOf, setAsideIn } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { SetAsideResource } from './resources.ts';
 

@@ -1,5 +1,9 @@
 /** A service that systemd starts for each connection of a node, to do what the node's sandbox forbids. */
-import { type NodePlace, type SocketUnits, SYSTEM_USER } from '../../../../../cluster-node/contract/host-layout.ts';
+import {
+  type NodePlace,
+  type SocketUnits,
+  SYSTEM_USER,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Resource } from './resources.ts';
 import { enabledUnits, noUnitFiles, type Setting, unitText } from './unit.ts';
 

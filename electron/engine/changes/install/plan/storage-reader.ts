@@ -2,8 +2,12 @@
  * The units that tell a node in the system place the state of LVM mirrors, multipath, btrfs and ZFS. The service runs as
  * root, and only while a node whose data lies on one of these is connected.
  */
-import { hostPlace, type NodePlace, storageReaderOf } from '../../../../../cluster-node/contract/host-layout.ts';
-import { STORAGE_SHELL } from '../../../../../cluster-node/contract/storage-tools.ts';
+import {
+  hostPlace,
+  type NodePlace,
+  storageReaderOf,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { STORAGE_SHELL } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { Resource } from './resources.ts';
 import { socketService } from './socket-service.ts';
 import { inCommand } from './unit.ts';

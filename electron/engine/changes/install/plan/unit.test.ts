@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { dataDirOn, hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { dataDirOn, hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type UnitInput, unitOf } from './unit.ts';
 
 const nodeId = 'n-aaaaaaaa';

@@ -2,8 +2,8 @@
  * Creates a node's systemd unit. The same node always gets the same text. Older versions of systemd ignore unknown
  * options and log that. Version 247 and later support all options used here.
  */
-import { SENDER_VARIABLE } from '../../../../../cluster-node/contract/backup-jobs.ts';
-import { restartIsFutile } from '../../../../../cluster-node/contract/exit-codes.ts';
+import { SENDER_VARIABLE } from '../../../../../cluster-node/shared/contract/services/backup-jobs.ts';
+import { restartIsFutile } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import {
   backupSenderOf,
   drivesTimerOf,
@@ -14,9 +14,9 @@ import {
   storageReaderOf,
   WATCHDOG_SECONDS,
   wantsOf,
-} from '../../../../../cluster-node/contract/host-layout.ts';
-import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/contract/host-report.ts';
-import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/contract/storage-tools.ts';
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { DRIVES_FILE_VARIABLE } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import { STORAGE_SOCKET_VARIABLE } from '../../../../../cluster-node/shared/contract/host/storage-tools.ts';
 import type { Resource } from './resources.ts';
 
 export interface UnitInput {

@@ -1,6 +1,6 @@
 /** Reads what may keep a node from running although its files are right: SELinux and fapolicyd. */
 import * as z from 'zod';
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 
 const [PROGRAMS = ''] = hostPlace('system').roots;
 

@@ -4,9 +4,9 @@
  * stay unknown.
  */
 import * as z from 'zod';
-import type { Drive } from '../../../../../cluster-node/contract/hardware.ts';
-import { hostLayout, hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import { parseDrive, smartctlQuestion } from '../../../../../cluster-node/formats/smartctl.ts';
+import type { Drive } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
+import { hostLayout, hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { parseDrive, smartctlQuestion } from '../../../../../cluster-node/shared/formats/smartctl.ts';
 import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
 import { kibibytes, linesAfter, numberIn, parseValues } from '../../../hosts/registry/script-output.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';

@@ -1,6 +1,6 @@
 /** Checks whether a host's clock is right, and whether a time service keeps it right. */
 
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
 import { WRONG_OFFSET_MS } from '../../install/plan/fitness.ts';

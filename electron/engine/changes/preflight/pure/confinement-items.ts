@@ -1,5 +1,5 @@
 /** Checks SELinux and fapolicyd. A host on which they enforce nothing has no such items. */
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
 import type { Confinement } from '../probes/confinement.ts';

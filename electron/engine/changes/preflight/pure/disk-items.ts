@@ -1,6 +1,6 @@
 /** Checks the device that holds a node's data: its kind, speed and health. */
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
-import { judgeDrive } from '../../../../../cluster-node/judgement/drive-verdict.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { judgeDrive } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';

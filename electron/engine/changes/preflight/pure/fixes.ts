@@ -2,7 +2,7 @@
  * Fixes that a preflight can offer. The operator sees the exact commands, which run as root under `sh -e`. Each fix
  * can be repeated, changes only its own file or one setting, and says how to undo it.
  */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckFix } from '../../../../contract/checks.ts';
 
 const SYSCTL_FILE = '/etc/sysctl.d/60-synod.conf';

@@ -1,5 +1,5 @@
 /** The results of a preflight on one host, in the order in which an operator reads them. Pure. */
-import { clientAddressOf, isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { clientAddressOf, isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostView } from '../../../../contract/model.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseDrive } from '../../../../../cluster-node/formats/smartctl.ts';
+import { parseDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
 import type { HostFacts } from '../../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { clockItems, medianOffset } from './clock-items.ts';

@@ -1,7 +1,7 @@
 /** Judges connections from one host to another. */
 
-import { isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckLink } from '../../../../contract/checks.ts';
 import type { Call, CallState } from '../probes/link-probe.ts';
 

@@ -1,5 +1,5 @@
 /** Checks the system: processor, memory, rights and firewall. */
-import { formatBytes, listed } from '../../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import type { HostFacts } from '../../../../contract/model.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';

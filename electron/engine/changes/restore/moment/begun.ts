@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { restoreTargetSchema } from '../../../../../cluster-node/contract/replay.ts';
+import { restoreTargetSchema } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type BackupManifest, backupManifestSchema } from '../../../../contract/backup.ts';
 import type { ReplayRequest } from '../../../../contract/restore.ts';
 import { unfinishedReseed } from '../../../monitoring/status/unfinished-order.ts';

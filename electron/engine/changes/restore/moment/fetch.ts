@@ -2,11 +2,11 @@
 import { createReadStream, statSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { BackupNote } from '../../../../../cluster-node/contract/backups.ts';
-import type { NamedPiece } from '../../../../../cluster-node/contract/pieces.ts';
-import type { ReplayJob } from '../../../../../cluster-node/contract/replay.ts';
-import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
-import { FileStreamReader } from '../../../../../cluster-node/formats/file-stream.ts';
+import type { BackupNote } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import type { NamedPiece } from '../../../../../cluster-node/shared/contract/services/pieces.ts';
+import type { ReplayJob } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { FileStreamReader } from '../../../../../cluster-node/shared/formats/file-stream.ts';
 import type { BackupContent } from '../../../../contract/backup.ts';
 import type { ReplayProgress } from '../../../../contract/restore.ts';
 import { failureOf } from '../../../state/failures/failure.ts';

@@ -1,7 +1,7 @@
 /** An idle cluster archives a segment only every ten minutes. Its nodes can vouch for the time since the last one. */
-import { generationIdOf } from '../../../../../cluster-node/contract/generation.ts';
-import { pieceName } from '../../../../../cluster-node/contract/pieces.ts';
-import type { RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { pieceName } from '../../../../../cluster-node/shared/contract/services/pieces.ts';
+import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';

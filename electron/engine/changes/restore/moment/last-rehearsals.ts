@@ -1,7 +1,7 @@
 /** Remembers each cluster's last successful rehearsal, the settings that it proved, and a failure after it. */
 import * as z from 'zod';
-import { locationOf } from '../../../../../cluster-node/contract/backups.ts';
-import { generationIdOf } from '../../../../../cluster-node/contract/generation.ts';
+import { locationOf } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { type LastRehearsals, lastRehearsalsSchema, type Rehearsal } from '../../../../contract/rehearsal.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';

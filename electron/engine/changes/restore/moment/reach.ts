@@ -1,8 +1,8 @@
 /** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
 import { join } from 'node:path';
-import type { BackupNote } from '../../../../../cluster-node/contract/backups.ts';
-import type { ReplayOutcome, RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
-import type { ListedPiece } from '../../../../../cluster-node/formats/piece-listing.ts';
+import type { BackupNote } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import type { ReplayOutcome, RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import type { ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { needsIdentity } from '../../backup/age.ts';

@@ -1,6 +1,6 @@
 /** Says why a moment cannot be restored, and which one can. */
-import { firstSecondOf } from '../../../../../cluster-node/contract/periods.ts';
-import type { RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
+import { firstSecondOf } from '../../../../../cluster-node/shared/contract/services/periods.ts';
+import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { utcTime } from '../../../state/failures/pure/wording.ts';
 import type { Mark, NoRoute } from './pure/route.ts';

@@ -2,7 +2,11 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { type ReplayJob, type ReplayOutcome, replayLineSchema } from '../../../../../cluster-node/contract/replay.ts';
+import {
+  type ReplayJob,
+  type ReplayOutcome,
+  replayLineSchema,
+} from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 

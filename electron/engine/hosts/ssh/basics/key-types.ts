@@ -1,5 +1,5 @@
 /** A host refuses a key of a forbidden type just as an unknown one. This tells the two apart as far as possible. */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
 export const MAY_REFUSE_ED25519 =
   'If the key is there, the host may forbid its type, as FIPS mode forbids Ed25519: use one from `ssh-keygen -t ecdsa`.';

@@ -1,5 +1,5 @@
 /** Replaces addresses in texts by "address-1", "address-2" and so on. The same address always gets the same name. */
-import { addedAddressIn } from '../../../../../cluster-node/contract/earlier-releases.ts';
+import { addedAddressIn } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import type { AuditEntry } from '../../../../contract/audit.ts';
 
 const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;

@@ -2,10 +2,10 @@
  * Replaces the names of clients and of changes' authors, which are often those of machines, by "client-1", "client-2" and
  * so on. Explanations made afterwards cannot name them.
  */
-import { type Client, isConsole } from '../../../../../cluster-node/contract/client-calls.ts';
-import type { RecordedEvent } from '../../../../../cluster-node/contract/recording.ts';
-import type { Author } from '../../../../../cluster-node/contract/stamp.ts';
-import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import { type Client, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Author } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
+import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
 
 export function withoutClientNames(facts: Facts): Facts {

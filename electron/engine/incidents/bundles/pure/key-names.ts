@@ -1,6 +1,6 @@
 /** Replaces the prefixes of keys by "prefix-1/", "prefix-2/" and so on. Explanations made afterwards cannot name them. */
-import type { RecordedEvent } from '../../../../../cluster-node/contract/recording.ts';
-import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
 
 export function withoutKeyNames(facts: Facts): Facts {

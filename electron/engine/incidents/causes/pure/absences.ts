@@ -1,5 +1,5 @@
 /** When a node did not run, and when it stands still. */
-import type { RunEnd } from '../../../../../cluster-node/contract/recording.ts';
+import type { RunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { during, endingAt, lengthOf } from './periods.ts';

@@ -1,6 +1,6 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
-import { verbIn } from '../../../../../cluster-node/contract/earlier-releases.ts';
-import { describeFault } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import { verbIn } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
+import { describeFault } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Facts } from '../../../../contract/causes.ts';
 import type { FaultView, OperationStep } from '../../../../contract/model.ts';
 import { endingAt, overlap } from './periods.ts';

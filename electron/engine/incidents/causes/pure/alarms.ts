@@ -1,5 +1,5 @@
 /** When a node's alarms stood, from its events and from what it reports now. */
-import type { Alarm, AlarmKind } from '../../../../../cluster-node/contract/alarms.ts';
+import type { Alarm, AlarmKind } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Absence, RECORD_LAG_MS } from './absences.ts';

@@ -1,5 +1,5 @@
 /** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
-import type { Link } from '../../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Evidence, Facts } from '../../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../../contract/history.ts';
 import type { metrics } from '../../../../contract/metrics.ts';

@@ -1,7 +1,7 @@
 /** Names the client, the keys and the foreign program behind a problem, as far as the nodes have recorded them. */
-import { clientName } from '../../../../../cluster-node/contract/client-calls.ts';
-import { type Neighbour, neighbourInWords } from '../../../../../cluster-node/contract/recording.ts';
-import { mergeTraffic, ranked, type Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { type Neighbour, neighbourInWords } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { mergeTraffic, ranked, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { eventsOf, type NodeFacts } from './facts.ts';
 import { during, overlap, sharedMs, widened } from './periods.ts';

@@ -1,6 +1,6 @@
 /** The mass deletions of a period. Each node records them, so the records of one deletion become one. */
-import type { MassDeletion } from '../../../../../cluster-node/contract/recording.ts';
-import { authorName } from '../../../../../cluster-node/contract/stamp.ts';
+import type { MassDeletion } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { authorName } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { IndexedFacts } from './facts.ts';
 
 const MOST_DELETIONS = 3;

@@ -1,7 +1,7 @@
 /** What clients noticed, and who led meanwhile. */
 
-import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/contract/conditions.ts';
-import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Evidence } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Found, nodeSeries, weights } from './cause.ts';

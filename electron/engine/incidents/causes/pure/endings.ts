@@ -1,6 +1,6 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
-import type { AlarmKind } from '../../../../../cluster-node/contract/alarms.ts';
-import type { ExitReason } from '../../../../../cluster-node/contract/exit-codes.ts';
+import type { AlarmKind } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
+import type { ExitReason } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import {
   adviceOnError,

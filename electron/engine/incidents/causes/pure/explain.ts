@@ -1,5 +1,5 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation, Facts, Finding } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';

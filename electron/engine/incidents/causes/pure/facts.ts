@@ -1,7 +1,7 @@
 /** The facts, indexed for the rules. */
-import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/contract/conditions.ts';
-import type { RecordedSample } from '../../../../../cluster-node/contract/recording.ts';
-import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';

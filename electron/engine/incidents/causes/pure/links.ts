@@ -3,8 +3,8 @@
  * while the records show that both ends were running.
  */
 
-import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../../../../cluster-node/contract/recording.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { alarmsFor } from './endings.ts';

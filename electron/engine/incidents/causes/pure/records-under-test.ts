@@ -1,10 +1,10 @@
 /** Flight records of three healthy nodes, and ways to put trouble into them. */
-import { pathStates } from '../../../../../cluster-node/contract/probes.ts';
+import { pathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import {
   type RecordedSample,
   type RunEnd,
   recordedSampleSchema,
-} from '../../../../../cluster-node/contract/recording.ts';
+} from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { explanationSchema, type Facts, type NodeRecording } from '../../../../contract/causes.ts';
 import { isSeriesKey } from '../../../../contract/metrics.ts';
 import { explain } from './explain.ts';

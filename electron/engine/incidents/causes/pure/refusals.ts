@@ -6,9 +6,9 @@ import {
   handshakeRefusals,
   isConsole,
   totalOf,
-} from '../../../../../cluster-node/contract/client-calls.ts';
-import { BROKEN_AFTER_MS, type PathState } from '../../../../../cluster-node/contract/probes.ts';
-import { pathStateOf } from '../../../../../cluster-node/contract/serving.ts';
+} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { BROKEN_AFTER_MS, type PathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
+import { pathStateOf } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice, joined } from '../../../state/failures/pure/advice.ts';
 import { type Found, inChart, nodeSeries, weights } from './cause.ts';

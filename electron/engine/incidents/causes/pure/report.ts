@@ -1,6 +1,11 @@
 /** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
-import { clientName, failuresIn, isConsole, totalOf } from '../../../../../cluster-node/contract/client-calls.ts';
-import { callsIn, handshakesIn } from '../../../../../cluster-node/contract/recording.ts';
+import {
+  clientName,
+  failuresIn,
+  isConsole,
+  totalOf,
+} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { callsIn, handshakesIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Report } from '../../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../../contract/metrics.ts';
 import type { Period } from '../../../../contract/period.ts';

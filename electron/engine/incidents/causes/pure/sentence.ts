@@ -1,5 +1,5 @@
 /** Puts an effect and its causes into one sentence, which says each time once. */
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
 import type { Found } from './cause.ts';
 import { deletedKeys, deletionsIn } from './deletions.ts';

@@ -1,6 +1,6 @@
 /** Formats numbers and times for sentences. */
 
-import { formatDuration, formatPercent, listed } from '../../../../../cluster-node/contract/wording.ts';
+import { formatDuration, formatPercent, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { lengthOf } from './periods.ts';
 

@@ -2,8 +2,8 @@
  * Gathers symptoms into incidents. The worst one names the incident, and takes in those that came and went with it. One
  * that began long before it, or lasts long after it, is an incident of its own.
  */
-import { isOutage } from '../../../../../cluster-node/contract/conditions.ts';
-import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
+import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MOST_SYMPTOMS } from '../../../../contract/incidents.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 

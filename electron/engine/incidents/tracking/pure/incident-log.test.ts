@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ConditionName } from '../../../../../cluster-node/judgement/judge.ts';
-import { type Subject, troubleOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import type { ConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { type Subject, troubleOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { IncidentLog } from './incident-log.ts';
 import { keptSymptomSchema } from './kept-symptom.ts';
 

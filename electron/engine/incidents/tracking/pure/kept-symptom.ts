@@ -1,6 +1,6 @@
 /** A symptom as the fleet file holds it. Earlier releases kept each as an incident, without the optional fields. */
 import * as z from 'zod';
-import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
+import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { incidentSchema } from '../../../../contract/incidents.ts';
 
 /** `incidentId` numbers the symptoms here. */

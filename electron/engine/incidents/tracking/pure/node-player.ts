@@ -1,7 +1,11 @@
 /** Plays one node's recording: what is known of the node at each moment. */
-import type { Alarm } from '../../../../../cluster-node/contract/alarms.ts';
-import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/contract/host-report.ts';
-import type { RecordedEvent, RecordedSample, RunEnd } from '../../../../../cluster-node/contract/recording.ts';
+import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
+import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import type {
+  RecordedEvent,
+  RecordedSample,
+  RunEnd,
+} from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 
 export const STEP_MS = 1000;

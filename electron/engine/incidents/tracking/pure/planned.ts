@@ -1,6 +1,6 @@
 /** What an operator has planned opens no incident, unless clients suffer. */
-import { conditions } from '../../../../../cluster-node/judgement/judge.ts';
-import type { Trouble } from '../../../../../cluster-node/judgement/trouble.ts';
+import { conditions } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import type { Trouble } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Operation } from '../../../../contract/model.ts';
 import type { Period } from '../../../../contract/period.ts';
 

@@ -1,9 +1,9 @@
 /** Makes the judge's evidence from what the nodes have recorded at one moment. */
-import { stops } from '../../../../../cluster-node/contract/alarms.ts';
-import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/contract/conditions.ts';
-import type { RecordedSample } from '../../../../../cluster-node/contract/recording.ts';
-import { servingIn } from '../../../../../cluster-node/contract/serving.ts';
-import { earlierReport, STALLED_MS } from '../../../../../cluster-node/judgement/client-service.ts';
+import { stops } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { servingIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
+import { earlierReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import {
   type Absence,
   type Evidence,
@@ -11,7 +11,7 @@ import {
   type NodeReport,
   silenceLimitMs,
   waitsForCpu,
-} from '../../../../../cluster-node/judgement/evidence.ts';
+} from '../../../../../cluster-node/shared/judgement/evidence.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
 import type { NodeMoment } from './node-player.ts';
 

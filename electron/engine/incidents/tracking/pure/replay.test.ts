@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { pathStates } from '../../../../../cluster-node/contract/probes.ts';
-import { type RecordedSample, recordedSampleSchema } from '../../../../../cluster-node/contract/recording.ts';
-import { ClusterTrend } from '../../../../../cluster-node/judgement/cluster-trend.ts';
+import { pathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
+import {
+  type RecordedSample,
+  recordedSampleSchema,
+} from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
 import { thresholdsSchema } from '../../../../contract/incidents.ts';
 import type { NodeView } from '../../../../contract/model.ts';

@@ -1,11 +1,11 @@
 /** Finds symptoms in the nodes' recordings, by judging each recorded second as the engine judges a live one. */
-import type { RecordedSample } from '../../../../../cluster-node/contract/recording.ts';
-import type { ClusterTrend, Pace } from '../../../../../cluster-node/judgement/cluster-trend.ts';
-import type { Situation } from '../../../../../cluster-node/judgement/condition.ts';
-import type { Evidence } from '../../../../../cluster-node/judgement/evidence.ts';
-import { hostTroubles } from '../../../../../cluster-node/judgement/host-troubles.ts';
-import { judge, type Verdict } from '../../../../../cluster-node/judgement/judge.ts';
-import { type Trouble, troublesOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { ClusterTrend, Pace } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import type { Situation } from '../../../../../cluster-node/shared/judgement/condition.ts';
+import type { Evidence } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { hostTroubles } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { judge, type Verdict } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { type Trouble, troublesOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
 import type { Thresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView } from '../../../../contract/model.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { troubleOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import { troubleOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { SymptomLog } from './symptom-log.ts';
 
 describe('symptoms', () => {

@@ -1,7 +1,7 @@
 /** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
-import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
-import { type Recurrence, Recurrences } from '../../../../../cluster-node/judgement/recurrence.ts';
-import type { Trouble } from '../../../../../cluster-node/judgement/trouble.ts';
+import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
+import { type Recurrence, Recurrences } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
+import type { Trouble } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Symptom } from '../../../../contract/incidents.ts';
 import { type KeptSymptom, numberOf } from './kept-symptom.ts';
 

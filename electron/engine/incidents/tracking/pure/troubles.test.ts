@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ClusterTrend } from '../../../../../cluster-node/judgement/cluster-trend.ts';
+import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
 import { thresholdsSchema } from '../../../../contract/incidents.ts';
 import type { HostView, Operation } from '../../../../contract/model.ts';

@@ -1,10 +1,10 @@
 /** Finds what is wrong with the fleet now. */
 
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
-import type { ClusterTrend, Pace } from '../../../../../cluster-node/judgement/cluster-trend.ts';
-import type { SlowCommits } from '../../../../../cluster-node/judgement/evidence.ts';
-import { hostTroubles } from '../../../../../cluster-node/judgement/host-troubles.ts';
-import { type Trouble, troublesOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ClusterTrend, Pace } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import type { SlowCommits } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { hostTroubles } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { type Trouble, troublesOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
 import type { FleetSnapshot } from '../../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';

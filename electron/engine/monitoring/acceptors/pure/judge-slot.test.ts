@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ballotOf } from '../../../../../cluster-node/contract/ballot.ts';
-import type { AcceptorFrontiers, HeldSlot } from '../../../../../cluster-node/contract/held-slots.ts';
+import { ballotOf } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { AcceptorFrontiers, HeldSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import type { Judgement } from '../../../../contract/slots.ts';
 import { type AcceptorAnswer, slotRows } from './slot-rows.ts';
 

@@ -7,10 +7,10 @@
  * And there is one proof that it is not: if a value were chosen, every later ballot would have to keep it, so each
  * member of some quorum would hold the value of the highest ballot, or be unable to tell.
  */
-import { type Ballot, formatBallot } from '../../../../../cluster-node/contract/ballot.ts';
-import { majorityOf } from '../../../../../cluster-node/contract/configuration.ts';
-import type { AcceptorFrontiers } from '../../../../../cluster-node/contract/held-slots.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { type Ballot, formatBallot } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { AcceptorFrontiers } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, Judgement, SlotCell } from '../../../../contract/slots.ts';
 
 type Value = Extract<SlotCell, { state: 'value' }>;

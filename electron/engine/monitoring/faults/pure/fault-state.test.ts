@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ActiveFault } from '../../../../../cluster-node/contract/fault.ts';
+import type { ActiveFault } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import { isolate, mute } from '../../../../contract/partitions.ts';
 import { type KnownFault, mustBite, newFault, notInjected, recalledFault, settled, withNode } from './fault-state.ts';
 

@@ -3,7 +3,7 @@
  * what they last reported, and when the fault must have ended on a node that cannot be asked. A lease ends by the
  * node's own clock, at the latest `ttl` after the engine received its confirmation.
  */
-import type { ActiveFault, Link } from '../../../../../cluster-node/contract/fault.ts';
+import type { ActiveFault, Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Failure, FaultView } from '../../../../contract/model.ts';
 
 export type NodeFault = FaultView['nodes'][number];

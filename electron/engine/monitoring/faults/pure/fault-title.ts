@@ -1,5 +1,5 @@
 /** Describes a partition by its groups, or link by link if there are none. */
-import type { Link } from '../../../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import { between, groupsTitle } from '../../../../contract/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../../cluster-node/basics/random.ts';
-import type { DiskSample, HostSample } from '../../../../../cluster-node/contract/sample.ts';
+import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
+import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { forecastFull } from './forecast.ts';
 import { type HostFindings, judgeHost } from './host-verdict.ts';
 import { judgeSync } from './sync-verdict.ts';

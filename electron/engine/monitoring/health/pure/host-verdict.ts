@@ -1,14 +1,14 @@
 /**
  * Judges a host by everything that is known about it. Each reason has a next step. Unknown readings are listed as well.
  */
-import { FULL_MEMORY_RATIO } from '../../../../../cluster-node/contract/conditions.ts';
-import { type Devices, layerName } from '../../../../../cluster-node/contract/devices.ts';
-import type { Drives, Hardware } from '../../../../../cluster-node/contract/hardware.ts';
-import type { HostFinding } from '../../../../../cluster-node/contract/host-report.ts';
-import type { DiskSample, HostSample } from '../../../../../cluster-node/contract/sample.ts';
-import { formatDuration, formatPercent, roughly } from '../../../../../cluster-node/contract/wording.ts';
-import { networkReasons, storageReasons } from '../../../../../cluster-node/judgement/device-troubles.ts';
-import type { DriveVerdict } from '../../../../../cluster-node/judgement/drive-verdict.ts';
+import { FULL_MEMORY_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { type Devices, layerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
+import type { Drives, Hardware } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
+import type { HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
+import type { DiskSample, HostSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { formatDuration, formatPercent, roughly } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { networkReasons, storageReasons } from '../../../../../cluster-node/shared/judgement/device-troubles.ts';
+import type { DriveVerdict } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import {
   cpuReasons,
   FREE_SPACE,
@@ -18,7 +18,7 @@ import {
   SEE_BUSIEST,
   share,
   spaceReasons,
-} from '../../../../../cluster-node/judgement/host-troubles.ts';
+} from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 

@@ -1,7 +1,7 @@
 /** Compares how long a node waits for a sync with how long its device takes, to find out which one is slow. */
-import { SLOW_SYNC_MS } from '../../../../../cluster-node/contract/conditions.ts';
-import type { DiskSample } from '../../../../../cluster-node/contract/sample.ts';
-import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import { SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { DiskSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
 const SLOW_DEVICE_MS = 10;
 

@@ -3,7 +3,7 @@
  * disk metrics come from node_exporter, which is identified by its address. null: Prometheus has no such metric.
  * Pure.
  */
-import { callOutcomes, outcomeNames } from '../../../../../cluster-node/contract/client-calls.ts';
+import { callOutcomes, outcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
 
 export interface ExpressionContext {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../../cluster-node/basics/random.ts';
+import { Random } from '../../../../../cluster-node/shared/basics/random.ts';
 import { downsample, type RawColumns } from '../../../../contract/downsample.ts';
 import { ratePerSecond } from '../rates.ts';
 import { Frame } from './frame.ts';

@@ -1,6 +1,6 @@
 /** What is unfinished about a cluster's certificates, with the way to finish it. Pure. */
-import type { NodeSample } from '../../../../../cluster-node/contract/sample.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterKeysView, wayToRenew } from '../../../../contract/certificates.ts';
 import { type Advice, advice } from '../../failures/pure/advice.ts';
 

@@ -1,6 +1,6 @@
 /** Troubles of a node's certificates, keys and data. A node reads them when it starts. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   clientApiLeaf,
   createAuthority,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RequestOp, WatchCreateRequest, WatchRequest } from '../../../../../cluster-node/contract/etcd/rpc.ts';
+import { RequestOp, WatchCreateRequest, WatchRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { dropKeys, repeating, type Setting, startLoad, type Trouble } from './trouble.ts';
 
 const LEASE_SECONDS = 2;

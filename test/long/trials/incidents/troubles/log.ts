@@ -1,6 +1,6 @@
 /** Fills the nodes' logs, for the troubles that need a snapshot or a new segment. */
-import { Compare, Compare_CompareTarget, RequestOp } from '../../../../../cluster-node/contract/etcd/rpc.ts';
-import { defaultSnapshotRule } from '../../../../../cluster-node/machine/snapshot-schedule.ts';
+import { Compare, Compare_CompareTarget, RequestOp } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { defaultSnapshotRule } from '../../../../../cluster-node/kv/snapshot-schedule.ts';
 import type { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import type { TestbedNode } from '../testbed.ts';
 import { dataDirOf, MIB, type Setting } from './trouble.ts';

@@ -1,6 +1,6 @@
 /** Mishaps of daily operations: rollouts, clean-ups, hypervisors and switches. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { hostPlace } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { PEER_PORT, type TestbedNode } from '../testbed.ts';
 import { restartedWith } from './files.ts';
 import { filter } from './network.ts';

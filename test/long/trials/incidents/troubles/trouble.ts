@@ -1,6 +1,6 @@
 /** What the benchmark does to a cluster. It is done from outside of Synod, so no record carries a label of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../../../cluster-node/basics/random.ts';
+import type { Random } from '../../../../../cluster-node/shared/basics/random.ts';
 import { Writer } from '../../../../../electron/cli/demo/writer.ts';
 import type { Testbed, TestbedNode } from '../testbed.ts';
 

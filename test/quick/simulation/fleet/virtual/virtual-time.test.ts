@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { Scheduler } from '../../../../../cluster-node/simulator/scheduler.ts';
+import { Scheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
 import { newId } from '../../../../../electron/engine/state/store/ids.ts';
 import { VirtualProcess, VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
 

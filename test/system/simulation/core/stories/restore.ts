@@ -1,7 +1,7 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { PutRequest } from '../../../../../cluster-node/contract/etcd/rpc.ts';
+import { PutRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { until } from '../../../../fixtures/until.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';

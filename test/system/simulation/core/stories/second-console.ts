@@ -1,7 +1,7 @@
 /** One console is interrupted while it replaces the data. A recovery at another console must still find that data. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
-import { setAsideIn } from '../../../../../cluster-node/contract/host-layout.ts';
+import { setAsideIn } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { LOCK_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import { backupPathOf, followAdvice } from '../../../../simulation/fleet/stories/follow-advice.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Piece } from '../../../../../../cluster-node/contract/pieces.ts';
-import type { RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
+import type { Piece } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
+import type { RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type Holdings, routeTo } from './route.ts';
 
 const [FIRST, SECOND] = ['c-abcd1234', 'c-abcd1234/2/500'];

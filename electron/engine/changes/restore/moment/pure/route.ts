@@ -1,9 +1,9 @@
 /** Chooses the backup and the pieces of one cluster that lead to a target. */
-import type { BackupNote } from '../../../../../../cluster-node/contract/backups.ts';
-import { parseGenerationId } from '../../../../../../cluster-node/contract/generation.ts';
-import { piecesAfter } from '../../../../../../cluster-node/contract/periods.ts';
-import type { Piece } from '../../../../../../cluster-node/contract/pieces.ts';
-import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
+import type { BackupNote } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
+import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { piecesAfter } from '../../../../../../cluster-node/shared/contract/services/periods.ts';
+import type { Piece } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
+import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 
 /** A write has the time at which it arrived, and may be chosen this much later. */
 const IN_FLIGHT_MS = 10_000;

@@ -1,5 +1,5 @@
 /** Decides whether a rehearsal that has restored some data counts as a success. */
-import { formatDuration, roughly } from '../../../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Rehearsal } from '../../../../../contract/rehearsal.ts';
 import type { Mark } from './route.ts';
 

@@ -1,6 +1,13 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { CallCounts, HandshakeCounts } from '../../../../../../cluster-node/contract/client-calls.ts';
-import { BROKEN_AFTER_MS, type PathState, pathStates } from '../../../../../../cluster-node/contract/probes.ts';
+import type {
+  CallCounts,
+  HandshakeCounts,
+} from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  BROKEN_AFTER_MS,
+  type PathState,
+  pathStates,
+} from '../../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { explain } from '../explain.ts';
 import { at, calmDown, facts, hear, named, node, nothing, present, slots, suffer } from '../records-under-test.ts';
 

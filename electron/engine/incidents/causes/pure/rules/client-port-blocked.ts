@@ -1,5 +1,5 @@
 /** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
-import { isBroken, type PathState } from '../../../../../../cluster-node/contract/probes.ts';
+import { isBroken, type PathState } from '../../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';

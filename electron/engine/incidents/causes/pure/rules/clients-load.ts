@@ -1,7 +1,7 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
-import { clientName } from '../../../../../../cluster-node/contract/client-calls.ts';
-import { bytesOf, rankings } from '../../../../../../cluster-node/contract/traffic.ts';
-import { formatBytes } from '../../../../../../cluster-node/contract/wording.ts';
+import { clientName } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { bytesOf, rankings } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatBytes } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { counted } from '../../../../state/failures/pure/wording.ts';

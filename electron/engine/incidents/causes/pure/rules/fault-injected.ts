@@ -1,5 +1,5 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
-import { faultName } from '../../../../../../cluster-node/contract/fault.ts';
+import { faultName } from '../../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';

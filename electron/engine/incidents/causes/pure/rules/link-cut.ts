@@ -1,6 +1,6 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 
-import { listed } from '../../../../../../cluster-node/contract/wording.ts';
+import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Cause, inJournal, type Silence } from '../cause.ts';
 import {
   checkLinks,

@@ -1,5 +1,5 @@
 /** Two nodes reached each other, and one refused the other's certificate, identity or data. */
-import type { LinkFlaw } from '../../../../../../cluster-node/contract/recording.ts';
+import type { LinkFlaw } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';

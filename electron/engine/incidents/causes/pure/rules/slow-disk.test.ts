@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { type RecordedSample, recordedSampleSchema } from '../../../../../../cluster-node/contract/recording.ts';
+import {
+  type RecordedSample,
+  recordedSampleSchema,
+} from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { indexFacts } from '../facts.ts';
 import { slowDisk } from './slow-disk.ts';
 

@@ -1,6 +1,6 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
 
-import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../../cluster-node/contract/conditions.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';

@@ -1,0 +1,73 @@
+/**
+ * Administrative changes in the log (everything besides keys), and their result as a snapshot stores it. Both are JSON:
+ * these entries are rare. Neither contains a password or anything that a token can be made from.
+ */
+import * as z from 'zod';
+import { memberAddressSchema } from '../../shared/contract/cluster/node-config.ts';
+
+const name = z.string();
+/** bcrypt's text. Empty: no password matches. */
+const passwordHash = z.string();
+/** One character a byte, as `KeyText`. */
+const range = { key: z.string(), rangeEnd: z.string() };
+/** The public key with which one node's tokens are verified. */
+const signer = z.string();
+
+/** `type` is etcd's number: read, write, or both. */
+const permissionSchema = z.object({ type: z.literal([0, 1, 2]), ...range });
+export type Permission = z.infer<typeof permissionSchema>;
+
+/** A user whose `passwordHash` is null logs in by certificate only, permanently. */
+const userSchema = z.object({ name, passwordHash: passwordHash.nullable(), roles: z.array(name) });
+export type User = z.infer<typeof userSchema>;
+
+const roleSchema = z.object({ name, permissions: z.array(permissionSchema) });
+export type Role = z.infer<typeof roleSchema>;
+
+/** `type` is etcd's number: no space, or corrupt. */
+const alarmSchema = z.object({ memberId: z.string().regex(/^\d{1,20}$/), type: z.literal([1, 2]) });
+export type Alarm = z.infer<typeof alarmSchema>;
+
+/** The address of a member that is not running. */
+const placeSchema = memberAddressSchema.pick({ nodeId: true, address: true, peerPort: true });
+export type MemberEndpoint = z.infer<typeof placeSchema>;
+
+const authChangeSchema = z.discriminatedUnion('verb', [
+  z.object({ verb: z.literal('auth enable') }),
+  z.object({ verb: z.literal('auth disable') }),
+  z.object({ verb: z.literal('signer add'), signer }),
+  z.object({ verb: z.literal('user add'), user: name, passwordHash: passwordHash.nullable() }),
+  z.object({ verb: z.literal('user delete'), user: name }),
+  z.object({ verb: z.literal('user passwd'), user: name, passwordHash }),
+  z.object({ verb: z.literal('user grant-role'), user: name, role: name }),
+  z.object({ verb: z.literal('user revoke-role'), user: name, role: name }),
+  z.object({ verb: z.literal('role add'), role: name }),
+  z.object({ verb: z.literal('role delete'), role: name }),
+  z.object({ verb: z.literal('role grant-permission'), role: name, permission: permissionSchema }),
+  z.object({ verb: z.literal('role revoke-permission'), role: name, ...range }),
+]);
+export type AuthChange = z.infer<typeof authChangeSchema>;
+
+export const adminChangeSchema = z.discriminatedUnion('verb', [
+  ...authChangeSchema.options,
+  z.object({ verb: z.literal('alarm activate'), alarm: alarmSchema }),
+  z.object({ verb: z.literal('alarm disarm'), alarm: alarmSchema }),
+  z.object({ verb: z.literal('member update'), place: placeSchema }),
+]);
+export type AdminChange = z.infer<typeof adminChangeSchema>;
+
+const authContentSchema = z.object({
+  isEnabled: z.boolean(),
+  revision: z.number().int().min(1),
+  users: z.array(userSchema),
+  roles: z.array(roleSchema),
+  signers: z.array(signer),
+});
+export type AuthContent = z.infer<typeof authContentSchema>;
+
+export const adminContentSchema = z.object({
+  auth: authContentSchema,
+  alarms: z.array(alarmSchema),
+  places: z.array(placeSchema),
+});
+export type AdminContent = z.infer<typeof adminContentSchema>;

@@ -1,0 +1,123 @@
+/**
+ * The replicated state besides keys and leases, and the checks that depend on it. Permissions of changes are checked
+ * here, in the order of the log.
+ */
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import { AlarmType } from '../../shared/contract/etcd/rpc.ts';
+import type { Operation } from '../command.ts';
+import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
+import type { Leases } from '../leases.ts';
+import { hasPut } from '../transaction.ts';
+import type { AdminChange, AdminContent, Alarm, MemberEndpoint } from './admin-change.ts';
+import { AuthStore, type Outcome, ROOT } from './auth-store.ts';
+import { type Need, Rights } from './rights.ts';
+
+const MAX_ALARMS = 256;
+const PASS_ALARMS = new Set<Operation['kind']>(['admin', 'leaseRenew', 'leaseEnd', 'clock']);
+
+export class AdminState {
+  readonly auth = new AuthStore();
+  readonly #leases: Pick<Leases, 'get'>;
+  /** Computed when a user first needs them after a change. */
+  readonly #rights = new Map<string, Rights>();
+  #alarms: Alarm[] = [];
+  #places: MemberEndpoint[] = [];
+  #isUsed = false;
+
+  constructor(leases: Pick<Leases, 'get'>) {
+    this.#leases = leases;
+  }
+
+  /** True from the first change on. Until then, log and snapshots hold nothing that release 0.1.0 cannot read. */
+  get isUsed(): boolean {
+    return this.#isUsed;
+  }
+  /** Alarms that a client has activated. */
+  get alarms(): readonly Alarm[] {
+    return this.#alarms;
+  }
+  /** Addresses that clients have given to members. Each change makes a new list. */
+  get places(): readonly MemberEndpoint[] {
+    return this.#places;
+  }
+
+  /** null if the state is unused. Later changes do not affect the returned value. */
+  content(): AdminContent | null {
+    return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
+  }
+
+  /** The state must be unused. */
+  restore(content: AdminContent | null): void {
+    if (content === null) return;
+    this.#isUsed = true;
+    this.auth.restore(content.auth);
+    this.#alarms = content.alarms;
+    this.#places = content.places;
+  }
+
+  change(change: AdminChange): Outcome {
+    this.#isUsed = true;
+    switch (change.verb) {
+      case 'alarm activate':
+        return this.#setAlarms([...this.#otherAlarms(change.alarm), change.alarm]);
+      case 'alarm disarm':
+        return this.#setAlarms(this.#otherAlarms(change.alarm));
+      case 'member update':
+        this.#places = [...this.#places.filter(({ nodeId }) => nodeId !== change.place.nodeId), change.place];
+        return true;
+      default:
+        this.#rights.clear();
+        return this.auth.change(change);
+    }
+  }
+
+  /** Why this user may not do something; null: the user may. An empty name means that nobody has logged in. */
+  denial(name: string, need: Need): EtcdError | null {
+    if (!this.auth.isEnabled || name === CONSOLE_USER) return null;
+    if (name === '') return authErrors.userEmpty;
+    const roles = this.auth.users.get(name)?.roles;
+    const isPermitted = roles !== undefined && (roles.includes(ROOT) || need(this.#rightsOf(name, roles)));
+    return isPermitted ? null : authErrors.permissionDenied;
+  }
+
+  /** Why a decided operation is not executed; null: it is. */
+  refusal(operation: Operation, user: string | undefined): EtcdError | null {
+    if (!this.#isUsed) return null;
+    const isChecked = user !== undefined || !isHousekeeping(operation);
+    const denial = isChecked ? this.denial(user ?? '', (rights) => rights.mayExecute(operation)) : null;
+    return denial ?? this.#alarmAgainst(operation);
+  }
+
+  #rightsOf(name: string, roles: readonly string[]): Rights {
+    const known = this.#rights.get(name);
+    if (known !== undefined) return known;
+    const permissions = roles.flatMap((role) => this.auth.roles.get(role)?.permissions ?? []);
+    const rights = new Rights(permissions, this.#leases);
+    this.#rights.set(name, rights);
+    return rights;
+  }
+
+  #alarmAgainst({ kind, request }: Operation): EtcdError | null {
+    if (this.#alarms.length === 0 || PASS_ALARMS.has(kind)) return null;
+    if (this.#alarms.some(({ type }) => type === AlarmType.CORRUPT)) return etcdErrors.corrupt;
+    const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && hasPut(request));
+    return grows ? etcdErrors.noSpace : null;
+  }
+
+  #otherAlarms({ memberId, type }: Alarm): Alarm[] {
+    return this.#alarms.filter((one) => one.memberId !== memberId || one.type !== type);
+  }
+
+  #setAlarms(alarms: Alarm[]): Outcome {
+    if (alarms.length > MAX_ALARMS) return etcdErrors.tooManyRequests;
+    const hasChanged = alarms.length !== this.#alarms.length;
+    this.#alarms = alarms;
+    return hasChanged;
+  }
+}
+
+/** Operations that nodes propose on behalf of no user. */
+function isHousekeeping({ kind, request }: Operation): boolean {
+  if (kind === 'admin') return request.verb === 'signer add';
+  return kind === 'leaseRenew' || kind === 'leaseEnd' || kind === 'compact' || kind === 'clock';
+}

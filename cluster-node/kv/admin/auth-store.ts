@@ -1,0 +1,186 @@
+/** Users and roles, changed by the log alone. Errors and their order are etcd's (server/auth/store.go). */
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import { authErrors, type EtcdError } from '../errors.ts';
+import type { AuthChange, AuthContent, Permission, Role, User } from './admin-change.ts';
+import { byKey, endOf } from './key-set.ts';
+import { byBytes, NamedTable } from './named-table.ts';
+
+/** The name of both a user and a role. The role needs no entry. */
+export const ROOT = 'root';
+
+/** A node adds a signer at the first login after its start. Tokens of a dropped signer are invalid. */
+const MAX_SIGNERS = 256;
+/** Every change of a user carries the name in the log. */
+const MAX_NAME_BYTES = 1024;
+/** Users and roles go into a snapshot in one step. */
+const MAX_BYTES = 8 * 1024 * 1024;
+const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
+
+/** True: the state has changed. False: nothing had to change. */
+export type Outcome = EtcdError | boolean;
+
+export class AuthStore {
+  readonly users = new NamedTable<User>();
+  readonly roles = new NamedTable<Role>();
+  #isEnabled = false;
+  #revision = 1;
+  #signers: string[] = [];
+
+  get isEnabled(): boolean {
+    return this.#isEnabled;
+  }
+  /** Counts the changes, as etcd does. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  hasSigner(signer: string): boolean {
+    return this.#signers.includes(signer);
+  }
+
+  content(): AuthContent {
+    const { isEnabled, revision } = this;
+    return { isEnabled, revision, users: this.users.all(), roles: this.roles.all(), signers: this.#signers };
+  }
+
+  /** The store must be empty. */
+  restore({ isEnabled, revision, users, roles, signers }: AuthContent): void {
+    this.#isEnabled = isEnabled;
+    this.#revision = revision;
+    this.#signers = signers;
+    for (const user of users) this.users.set(user);
+    for (const role of roles) this.roles.set(role);
+  }
+
+  change(change: AuthChange): Outcome {
+    if (growing.has(change.verb) && this.users.bytes + this.roles.bytes > MAX_BYTES) return authErrors.full;
+    switch (change.verb) {
+      case 'auth enable':
+        return this.#enable();
+      case 'auth disable':
+        return this.#disable();
+      case 'signer add':
+        this.#signers = [change.signer, ...this.#signers].slice(0, MAX_SIGNERS);
+        return true;
+      case 'user add':
+        return this.#addUser(change.user, change.passwordHash);
+      case 'user delete':
+        return this.#deleteUser(change.user);
+      case 'user passwd':
+        return this.#changePassword(change.user, change.passwordHash);
+      case 'user grant-role':
+        return this.#grantRole(change.user, change.role);
+      case 'user revoke-role':
+        return this.#revokeRole(change.user, change.role);
+      case 'role add':
+        return this.#addRole(change.role);
+      case 'role delete':
+        return this.#deleteRole(change.role);
+      case 'role grant-permission':
+        return this.#grantPermission(change.role, change.permission);
+      case 'role revoke-permission':
+        return this.#revokePermission(change.role, change);
+    }
+  }
+
+  #enable(): Outcome {
+    if (this.#isEnabled) return false;
+    const root = this.users.get(ROOT);
+    if (root === undefined) return authErrors.noRootUser;
+    if (!root.roles.includes(ROOT)) return authErrors.noRootRole;
+    this.#isEnabled = true;
+    return true;
+  }
+
+  #disable(): Outcome {
+    if (!this.#isEnabled) return false;
+    this.#isEnabled = false;
+    this.#signers = [];
+    return this.#commit();
+  }
+
+  #addUser(name: string, passwordHash: string | null): Outcome {
+    if (name === '') return authErrors.userEmpty;
+    if (Buffer.byteLength(name) > MAX_NAME_BYTES) return authErrors.nameTooLong;
+    if (name === CONSOLE_USER || this.users.get(name)) return authErrors.userExists;
+    this.users.set({ name, passwordHash, roles: [] });
+    return this.#commit();
+  }
+
+  #deleteUser(name: string): Outcome {
+    if (this.#isEnabled && name === ROOT) return authErrors.invalidManagement;
+    if (!this.users.get(name)) return authErrors.userNotFound;
+    this.users.delete(name);
+    return this.#commit();
+  }
+
+  #changePassword(name: string, passwordHash: string): Outcome {
+    const user = this.users.get(name);
+    if (user === undefined) return authErrors.userNotFound;
+    if (user.passwordHash !== null) this.users.set({ ...user, passwordHash });
+    return this.#commit();
+  }
+
+  #grantRole(name: string, role: string): Outcome {
+    const user = this.users.get(name);
+    if (user === undefined) return authErrors.userNotFound;
+    if (role !== ROOT && !this.roles.get(role)) return authErrors.roleNotFound;
+    if (user.roles.includes(role)) return false;
+    this.users.set({ ...user, roles: [...user.roles, role].sort(byBytes) });
+    return this.#commit();
+  }
+
+  #revokeRole(name: string, role: string): Outcome {
+    if (this.#isEnabled && name === ROOT && role === ROOT) return authErrors.invalidManagement;
+    const user = this.users.get(name);
+    if (user === undefined) return authErrors.userNotFound;
+    if (!user.roles.includes(role)) return authErrors.roleNotGranted;
+    this.users.set(withoutRole(user, role));
+    return this.#commit();
+  }
+
+  #addRole(name: string): Outcome {
+    if (name === '') return authErrors.roleEmpty;
+    if (this.roles.get(name)) return authErrors.roleExists;
+    this.roles.set({ name, permissions: [] });
+    return this.#commit();
+  }
+
+  #deleteRole(name: string): Outcome {
+    if (this.#isEnabled && name === ROOT) return authErrors.invalidManagement;
+    if (!this.roles.get(name)) return authErrors.roleNotFound;
+    this.roles.delete(name);
+    for (const user of this.users.all()) if (user.roles.includes(name)) this.users.set(withoutRole(user, name));
+    return this.#commit();
+  }
+
+  #grantPermission(name: string, permission: Permission): Outcome {
+    if (permission.key === '' || endOf(permission) <= permission.key) return authErrors.invalidManagement;
+    const role = this.roles.get(name);
+    if (role === undefined) return authErrors.roleNotFound;
+    this.roles.set({ name, permissions: [...otherPermissions(role, permission), permission].sort(byKey) });
+    return this.#commit();
+  }
+
+  #revokePermission(name: string, range: Omit<Permission, 'type'>): Outcome {
+    const role = this.roles.get(name);
+    if (role === undefined) return authErrors.roleNotFound;
+    const permissions = otherPermissions(role, range);
+    if (permissions.length === role.permissions.length) return authErrors.permissionNotGranted;
+    this.roles.set({ name, permissions });
+    return this.#commit();
+  }
+
+  #commit(): true {
+    this.#revision += 1;
+    return true;
+  }
+}
+
+function withoutRole(user: User, role: string): User {
+  return { ...user, roles: user.roles.filter((one) => one !== role) };
+}
+
+function otherPermissions({ permissions }: Role, { key, rangeEnd }: Omit<Permission, 'type'>): Permission[] {
+  return permissions.filter((one) => one.key !== key || one.rangeEnd !== rangeEnd);
+}

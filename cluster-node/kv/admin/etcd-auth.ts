@@ -1,0 +1,52 @@
+/** Users and roles as etcd stores them, so that they move in and out with their passwords. */
+import type * as authpb from '../../shared/contract/etcd/auth.ts';
+import type { DatabaseState } from '../../shared/formats/etcd-buckets.ts';
+import { type AdminContent, adminContentSchema, type Permission } from './admin-change.ts';
+import { textOf } from './rights.ts';
+
+type EtcdAuth = DatabaseState['auth'];
+
+export function etcdAuthOf(content: AdminContent | null): EtcdAuth {
+  if (content === null) return { isEnabled: false, revision: 1, users: [], roles: [] };
+  const { isEnabled, revision, users, roles } = content.auth;
+  return {
+    isEnabled,
+    revision,
+    users: users.map((user) => ({
+      name: Buffer.from(user.name),
+      password: Buffer.from(user.passwordHash ?? ''),
+      roles: user.roles,
+      options: { noPassword: user.passwordHash === null },
+    })),
+    roles: roles.map(({ name, permissions }) => ({
+      name: Buffer.from(name),
+      keyPermission: permissions.map(etcdPermission),
+    })),
+  };
+}
+
+/** null: there are no users and no roles. Throws for a permission of an unknown type. */
+export function adminContentOf({ isEnabled, revision, users, roles }: EtcdAuth): AdminContent | null {
+  if (users.length === 0 && roles.length === 0) return null;
+  const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
+  const auth = {
+    isEnabled,
+    revision: Math.max(1, revision),
+    users: users.map((user) => ({
+      name: text(user.name),
+      passwordHash: user.options?.noPassword ? null : text(user.password),
+      roles: user.roles,
+    })),
+    roles: roles.map(({ name, keyPermission }) => ({ name: text(name), permissions: keyPermission.map(permissionOf) })),
+    signers: [],
+  };
+  return adminContentSchema.parse({ auth, alarms: [], places: [] } satisfies AdminContent);
+}
+
+export function etcdPermission({ type, key, rangeEnd }: Permission): authpb.Permission {
+  return { permType: type, key: Buffer.from(key, 'latin1'), rangeEnd: Buffer.from(rangeEnd, 'latin1') };
+}
+
+export function permissionOf(permission: authpb.Permission): Permission {
+  return { type: permission.permType, ...textOf(permission) };
+}

@@ -1,0 +1,102 @@
+/** What one user may do (etcd 3.5, server/etcdserver/apply_auth.go). */
+import { Permission_Type as Type } from '../../shared/contract/etcd/auth.ts';
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../shared/contract/etcd/rpc.ts';
+import type { Operation } from '../command.ts';
+import type { Leases } from '../leases.ts';
+import { keyText } from '../ordered-map.ts';
+import type { KeyRange } from '../store.ts';
+import type { Permission } from './admin-change.ts';
+import { KeySet } from './key-set.ts';
+
+/** What a call requires of a user other than root. */
+export type Need = (rights: Rights) => boolean;
+
+export const rootOnly: Need = () => false;
+
+export class Rights {
+  readonly #readable: KeySet;
+  readonly #writable: KeySet;
+  readonly #leases: Pick<Leases, 'get'>;
+
+  constructor(permissions: readonly Permission[], leases: Pick<Leases, 'get'>) {
+    this.#readable = new KeySet(permissions.filter(({ type }) => type !== Type.WRITE));
+    this.#writable = new KeySet(permissions.filter(({ type }) => type !== Type.READ));
+    this.#leases = leases;
+  }
+
+  mayRead(range: KeyRange): boolean {
+    return this.#readable.covers(textOf(range));
+  }
+
+  mayReadLease(id: bigint): boolean {
+    return this.#coversLease(this.#readable, id);
+  }
+
+  /** Whoever renews or revokes a lease decides when its keys are deleted. */
+  mayWriteLease(id: bigint): boolean {
+    return this.#coversLease(this.#writable, id);
+  }
+
+  /** Both branches count, whichever is taken. */
+  mayTransact(request: TxnRequest): boolean {
+    // A lease may have many keys, so each is checked once.
+    const leases = new Set<bigint>();
+    return this.#mayTransact(request, leases) && [...leases].every((id) => this.mayWriteLease(id));
+  }
+
+  mayExecute({ kind, request }: Operation): boolean {
+    switch (kind) {
+      case 'put':
+        return this.#mayPut(request) && this.mayWriteLease(request.lease);
+      case 'deleteRange':
+        return this.#mayDelete(request);
+      case 'txn':
+        return this.mayTransact(request);
+      case 'leaseGrant':
+        return true;
+      case 'leaseRevoke':
+        return this.mayWriteLease(request.ID);
+      default:
+        return false;
+    }
+  }
+
+  /** Adds the leases of the puts to `leases`, and does not check them. */
+  #mayTransact({ compare, success, failure }: TxnRequest, leases: Set<bigint>): boolean {
+    return compare.every((one) => this.mayRead(one)) && [...success, ...failure].every((op) => this.#mayDo(op, leases));
+  }
+
+  #mayDo({ request }: RequestOp, leases: Set<bigint>): boolean {
+    switch (request?.$case) {
+      case 'requestRange':
+        return this.mayRead(request.value);
+      case 'requestPut':
+        leases.add(request.value.lease);
+        return this.#mayPut(request.value);
+      case 'requestDeleteRange':
+        return this.#mayDelete(request.value);
+      case 'requestTxn':
+        return this.#mayTransact(request.value, leases);
+      case undefined:
+        return true;
+    }
+  }
+
+  #mayPut({ key, prevKv }: PutRequest): boolean {
+    const range = { key: keyText(key), rangeEnd: '' };
+    return this.#writable.covers(range) && (!prevKv || this.#readable.covers(range));
+  }
+
+  #mayDelete(request: DeleteRangeRequest): boolean {
+    return this.#writable.covers(textOf(request)) && (!request.prevKv || this.mayRead(request));
+  }
+
+  #coversLease(keys: KeySet, id: bigint): boolean {
+    for (const key of this.#leases.get(id)?.keys ?? []) if (!keys.covers({ key, rangeEnd: '' })) return false;
+    return true;
+  }
+}
+
+export function textOf({ key, rangeEnd }: KeyRange): Pick<Permission, 'key' | 'rangeEnd'> {
+  return { key: keyText(key), rangeEnd: keyText(rangeEnd) };
+}

@@ -1,0 +1,107 @@
+/**
+ * Validates a request without looking at the keys (etcd, server/etcdserver/api/v3rpc/key.go). The API checks before it
+ * proposes, and the machine again before it applies. The machine's verdict depends on the entry alone, never on a setting.
+ */
+import { DEFAULT_REQUEST_BYTES, DEFAULT_TXN_OPS } from '../shared/contract/cluster/cluster-settings.ts';
+import {
+  RangeRequest_SortOrder as Order,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  RangeRequest_SortTarget as Target,
+  type TxnRequest,
+} from '../shared/contract/etcd/rpc.ts';
+import type { Operation } from './command.ts';
+import { type EtcdError, etcdErrors } from './errors.ts';
+import { hasOverlaps } from './overlaps.ts';
+
+/** Levels of operations in a transaction, however many operations are allowed. */
+export const MAX_TXN_LEVELS = 128;
+/** Nodes of earlier releases cannot decode more levels. */
+const EARLIER_TXN_LEVELS = 49;
+
+/** As in etcd (server/lease/lessor.go). */
+const MAX_LEASE_SECONDS = 9_000_000_000n;
+
+export function checkRange(request: RangeRequest): EtcdError | null {
+  if (request.key.length === 0) return etcdErrors.emptyKey;
+  const { sortOrder, sortTarget } = request;
+  const known =
+    sortOrder >= Order.NONE && sortOrder <= Order.DESCEND && sortTarget >= Target.KEY && sortTarget <= Target.VALUE;
+  return known ? null : etcdErrors.invalidSortOption;
+}
+
+export function checkOperation(operation: Operation): EtcdError | null {
+  switch (operation.kind) {
+    case 'put':
+      return checkPut(operation.request);
+    case 'deleteRange':
+      return operation.request.key.length === 0 ? etcdErrors.emptyKey : null;
+    case 'txn':
+      return checkTxn(operation.request, operation.isLarge ? Number.POSITIVE_INFINITY : DEFAULT_TXN_OPS);
+    case 'leaseGrant':
+      return operation.request.TTL > MAX_LEASE_SECONDS ? etcdErrors.leaseTtlTooLarge : null;
+    case 'compact':
+    case 'leaseRevoke':
+    case 'leaseRenew':
+    case 'leaseEnd':
+    case 'admin':
+    case 'clock':
+      return null;
+  }
+}
+
+/** `maxOps`: the limit for each list, less what the lists around it have. */
+export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null {
+  const error = checkLists(request, maxOps);
+  if (error) return error;
+  if (maxOps > MAX_TXN_LEVELS && levelsOf(request) > MAX_TXN_LEVELS) return etcdErrors.tooManyOps;
+  return hasOverlaps(request) ? etcdErrors.duplicateKey : null;
+}
+
+/** Whether nodes of earlier releases cannot execute an operation that has passed its check. */
+export function isLarge(operation: Operation, requestBytes: number): boolean {
+  if (requestBytes > DEFAULT_REQUEST_BYTES) return true;
+  if (operation.kind !== 'txn') return false;
+  return checkLists(operation.request, DEFAULT_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS;
+}
+
+function levelsOf({ success, failure }: TxnRequest): number {
+  return [...success, ...failure].reduce(
+    (most, { request: op }) => Math.max(most, 1 + (op?.$case === 'requestTxn' ? levelsOf(op.value) : 0)),
+    0,
+  );
+}
+
+function checkPut(request: PutRequest): EtcdError | null {
+  if (request.key.length === 0) return etcdErrors.emptyKey;
+  if (request.ignoreValue && request.value.length !== 0) return etcdErrors.valueProvided;
+  if (request.ignoreLease && request.lease !== 0n) return etcdErrors.leaseProvided;
+  return null;
+}
+
+function checkLists(request: TxnRequest, opsLeft: number): EtcdError | null {
+  const ops = Math.max(request.compare.length, request.success.length, request.failure.length);
+  if (ops > opsLeft) return etcdErrors.tooManyOps;
+  if (request.compare.some((compare) => compare.key.length === 0)) return etcdErrors.emptyKey;
+  for (const op of [...request.success, ...request.failure]) {
+    const error = checkOp(op, opsLeft - ops);
+    if (error) return error;
+  }
+  return null;
+}
+
+function checkOp({ request }: RequestOp, opsLeft: number): EtcdError | null {
+  switch (request?.$case) {
+    case 'requestRange':
+      return checkRange(request.value);
+    case 'requestPut':
+      return checkPut(request.value);
+    case 'requestDeleteRange':
+      return request.value.key.length === 0 ? etcdErrors.emptyKey : null;
+    case 'requestTxn':
+      return checkLists(request.value, opsLeft);
+    case undefined:
+      return etcdErrors.keyNotFound;
+  }
+}

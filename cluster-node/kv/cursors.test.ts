@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { Random } from '../shared/basics/random.ts';
+import { type Cursor, Cursors } from './cursors.ts';
+import { times } from './machine-under-test.ts';
+import type { TextRange } from './range-index.ts';
+
+const names = (members: Iterable<TextRange>) => Array.from(members, ({ from }) => from).sort();
+const member = (at: number): TextRange => ({ from: `k${at}`, end: null });
+
+test.for([1, 2])('members at one revision share one cursor, which stops at the next (seed %i)', (seed) => {
+  const [random, cursors] = [new Random(seed), new Cursors<TextRange>()];
+  const members = times(10, member);
+  const positions = new Map<TextRange, number>();
+  const at = (revision: number) => members.filter((each) => positions.get(each) === revision);
+  for (let step = 0; step < 500; step++) {
+    const [joining, revision] = [random.pick(members), random.integer(1, 12)];
+    cursors.delete(joining);
+    cursors.add(joining, revision);
+    positions.set(joining, revision);
+
+    const cursor = cursors.pick() as Cursor<TextRange>;
+    const limit = Math.min(...[...positions.values()].filter((next) => next > cursor.next));
+    expect([cursor.members.size > 0, cursors.limitOf(cursor)]).toEqual([true, limit]);
+    const indexed = [...cursor.ranges.groups()].flatMap((group) => [...group.members]);
+    for (const found of [cursor.members, indexed]) expect(names(found)).toEqual(names(at(cursor.next)));
+
+    const next = Math.min(limit, cursor.next + random.integer(1, 3));
+    for (const each of at(cursor.next)) {
+      positions.set(each, next);
+      if (random.chance(0.2) && positions.delete(each)) cursors.delete(each);
+    }
+    cursors.advance(cursor, next);
+  }
+  for (const each of members) cursors.delete(each);
+  expect([cursors.pick(), cursors.pick()]).toEqual([undefined, undefined]);
+});
+
+test('the oldest cursor gets every second turn, and the others take turns', () => {
+  const cursors = new Cursors<TextRange>();
+  for (const revision of [30, 10, 20]) cursors.add(member(revision), revision);
+  expect(times(8, () => cursors.pick()?.next)).toEqual([10, 30, 10, 20, 10, 30, 10, 20]);
+});
+
+test.for([10, 20])('a merge moves the fewer members, here to those at revision %i', (crowded) => {
+  const cursors = new Cursors<TextRange>();
+  [10, 20, crowded].forEach((revision, at) => cursors.add(member(at), revision));
+  const behind = cursors.pick() as Cursor<TextRange>;
+  cursors.advance(behind, 20);
+  expect(cursors.pick() === behind).toBe(crowded === 10);
+});
+
+test('advancing a cursor that all members have left does not disturb a new cursor at its revision', () => {
+  const [cursors, leaving] = [new Cursors<TextRange>(), member(0)];
+  cursors.add(leaving, 10);
+  const abandoned = cursors.pick() as Cursor<TextRange>;
+  cursors.delete(leaving);
+  for (const revision of [10, 20]) cursors.add(member(revision), revision);
+  cursors.advance(abandoned, 20);
+  expect(times(2, () => cursors.pick()?.next)).toEqual([10, 10]);
+});

@@ -1,0 +1,109 @@
+/**
+ * Exports a machine as etcd's database while the machine keeps running. The store orders versions by key and etcd by
+ * revision, so they are listed and sorted first. That takes 32 bytes for each version; values stay in the store until
+ * they are sent.
+ */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { REVISION_BYTES, stateBuckets, writeRevisionKey } from '../../shared/formats/etcd-buckets.ts';
+import type { MachineContent } from '../machine.ts';
+import type { KeyText } from '../ordered-map.ts';
+import { FieldWriter, PairEncoder } from '../pair-encoding.ts';
+import type { StoreView } from '../store.ts';
+import { NO_VERSION, type VersionRef } from '../versions.ts';
+import { type Entry, type LazyBytes, writeBolt } from './bolt-writer.ts';
+import { Rows } from './rows.ts';
+
+const VERSIONS_AT_ONCE = 2048;
+const NOTHING = new Uint8Array(0);
+
+interface History {
+  readonly keys: readonly KeyText[];
+  /** For a deletion, `key` is an index into `keys`. */
+  readonly rows: Rows<'ref' | 'key' | 'rank'>;
+  readonly order: Uint32Array;
+}
+
+/** The file in pieces, as `writeBolt` gives them. The caller closes the view. */
+export function* exportDatabase({ view, leases, auth }: MachineContent): Generator<Uint8Array, void, void> {
+  const listing = listHistory(view);
+  let step = listing.next();
+  for (; !step.done; step = listing.next()) yield NOTHING;
+  const history = step.value;
+  yield* writeBolt({
+    ...stateBuckets({ compactedUpTo: view.compactedUpTo, leases, auth }),
+    key: { [Symbol.iterator]: () => entriesOf(view, history) },
+  });
+}
+
+function* listHistory(view: StoreView): Generator<void, History, void> {
+  const { versions, compactedUpTo } = view;
+  const keys: KeyText[] = [];
+  const rows = new Rows(['ref', 'key', 'rank']);
+  let looked = 0;
+  const next = view.walk();
+  for (let at = next(); at !== null; at = next()) {
+    for (let ref = at.value; ref !== NO_VERSION; ref = versions.previous(ref)) {
+      if (++looked % VERSIONS_AT_ONCE === 0) yield;
+      const revision = versions.revision(ref);
+      if (revision > view.revision) continue;
+      if (!versions.isKept(ref, compactedUpTo)) break;
+      const key = versions.isDeletion(ref) ? keys.push(at.key) - 1 : 0;
+      // Deletions come last in their revision, because one transaction may have put a key and then deleted it.
+      rows.add({ ref, key, rank: 2 * revision + Number(versions.isDeletion(ref)) });
+      if (versions.isLastKept(ref, compactedUpTo)) break;
+    }
+  }
+  return { keys, rows, order: yield* rows.orderBy('rank', 2 * view.revision + 1) };
+}
+
+function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<Entry, void, void> {
+  const encoder = new PairEncoder(versions, false);
+  let key = new RevisionKey(0, 0, false);
+  for (const row of order) {
+    const ref = rows.get(row, 'ref');
+    const revision = versions.revision(ref);
+    key = new RevisionKey(revision, revision === key.revision ? key.change + 1 : 0, versions.isDeletion(ref));
+    yield { key, value: key.isDeletion ? deletionOf(keys[rows.get(row, 'key')] as KeyText) : new Pair(encoder, ref) };
+  }
+}
+
+function deletionOf(key: KeyText): Uint8Array {
+  return encodeMessage(KeyValue, KeyValue.create({ key: Buffer.from(key, 'latin1') }));
+}
+
+class RevisionKey implements LazyBytes {
+  readonly revision: number;
+  readonly change: number;
+  readonly isDeletion: boolean;
+
+  constructor(revision: number, change: number, isDeletion: boolean) {
+    this.revision = revision;
+    this.change = change;
+    this.isDeletion = isDeletion;
+  }
+
+  get length(): number {
+    return REVISION_BYTES + Number(this.isDeletion);
+  }
+
+  writeTo(page: Buffer, at: number): void {
+    writeRevisionKey(this, page, at);
+  }
+}
+
+class Pair implements LazyBytes {
+  readonly length: number;
+  readonly #encoder: PairEncoder;
+  readonly #ref: VersionRef;
+
+  constructor(encoder: PairEncoder, ref: VersionRef) {
+    this.length = encoder.contentBytes(ref);
+    this.#encoder = encoder;
+    this.#ref = ref;
+  }
+
+  writeTo(page: Buffer, at: number): void {
+    this.#encoder.writeContent(new FieldWriter(page, at), this.#ref);
+  }
+}

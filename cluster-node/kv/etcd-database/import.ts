@@ -1,0 +1,124 @@
+/**
+ * Converts etcd's database into a machine's stream (machine/snapshot-format.ts), with the same bytes on every node. A
+ * first pass notes where each key's versions are in the file, and a second one reads them key by key.
+ */
+import { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { BoltReader, type ReadableFile } from '../../shared/formats/bolt-reader.ts';
+import { IMPORTED_SLOT, readChanges, readState } from '../../shared/formats/etcd-buckets.ts';
+import { adminContentOf } from '../admin/etcd-auth.ts';
+import { keyText, OrderedMap } from '../ordered-map.ts';
+import {
+  ADMIN_SNAPSHOT_FORMAT,
+  DELETION_BYTES,
+  END_BYTES,
+  HEADER_BYTES,
+  LEASE_BYTES,
+  PAIR_BYTES,
+  recordKind,
+  SNAPSHOT_FORMAT,
+} from '../../shared/formats/snapshot-format.ts';
+import { ChunkWriter, writeAdmin } from '../snapshot-view.ts';
+import { VERSION_OVERHEAD_BYTES } from '../store.ts';
+import { Rows } from './rows.ts';
+
+const NO_ROW = -1;
+const VERSIONS_AT_ONCE = 4096;
+const NOTHING = new Uint8Array(0);
+
+interface Index {
+  /** The row of each key's newest version. */
+  readonly newest: OrderedMap<number>;
+  readonly rows: Rows<'revision' | 'position' | 'bytes' | 'previous'>;
+  readonly lastRevision: number;
+  readonly storedBytes: number;
+}
+
+interface Source {
+  readonly file: ReadableFile;
+  readonly index: Index;
+  readonly compactedUpTo: number;
+  readonly leaseIds: ReadonlySet<bigint>;
+}
+
+/**
+ * A chunk is valid until the next is requested; some are empty. Throws an error that says what is wrong with the file.
+ */
+export function* importDatabase(
+  file: ReadableFile,
+  { keepsHistory }: { keepsHistory: boolean },
+): Generator<Uint8Array, void, void> {
+  const bolt = new BoltReader(file);
+  const state = readState(bolt);
+  const index = yield* indexOf(bolt);
+  const revision = Math.max(index.lastRevision, state.compactedUpTo);
+  const compactedUpTo = keepsHistory ? state.compactedUpTo : revision;
+  const admin = adminContentOf(state.auth);
+  const format = admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+  const out = new ChunkWriter();
+  out.record(recordKind.header, HEADER_BYTES).u32(format).u64(IMPORTED_SLOT).u64(revision);
+  out.u64(compactedUpTo + 1);
+  // The hash of changes and the schedule of snapshots start at zero.
+  out.u32(0).u64(index.storedBytes).u64(0).u64(0).u64(0);
+  for (const { id, ttl } of state.leases) out.record(recordKind.lease, LEASE_BYTES).i64(id).u64(ttl).u64(IMPORTED_SLOT);
+  if (admin !== null) writeAdmin(out, admin);
+  yield* writeKeys(out, { file, index, compactedUpTo, leaseIds: new Set(state.leases.map(({ id }) => id)) });
+  yield* out.rest();
+}
+
+function* indexOf(bolt: BoltReader): Generator<Uint8Array, Index, void> {
+  const newest = new OrderedMap<number>();
+  const rows = new Rows(['revision', 'position', 'bytes', 'previous']);
+  let lastRevision = 1;
+  let storedBytes = 0;
+  for (const { revision, pair, position, bytes } of readChanges(bolt)) {
+    lastRevision = revision;
+    if (pair.key.length === 0) continue;
+    rows.add({ revision, position, bytes, previous: newest.set(keyText(pair.key), rows.length) ?? NO_ROW });
+    storedBytes += VERSION_OVERHEAD_BYTES + pair.key.length + pair.value.length;
+    if (rows.length % VERSIONS_AT_ONCE === 0) yield NOTHING;
+  }
+  return { newest, rows, lastRevision, storedBytes };
+}
+
+function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, void, void> {
+  const written = { keys: 0, versions: 0 };
+  const next = source.index.newest.walk();
+  for (let at = next(); at !== null; at = next()) {
+    let isNewest = true;
+    for (const pair of keptVersions(source, at.value)) {
+      if (isNewest) {
+        out.record(recordKind.key, pair.key.length).bytes(pair.key);
+        written.keys++;
+        // etcd keeps a key whose lease is missing for ever, as one without a lease.
+        if (!source.leaseIds.has(pair.lease)) pair.lease = 0n;
+      }
+      isNewest = false;
+      writeVersion(out, pair);
+      written.versions++;
+      if (out.hasFull) yield* out.full();
+    }
+  }
+  const crc = out.crc();
+  out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+}
+
+/** Newest first, without those that a compaction drops. A deletion has version 0. */
+function* keptVersions(
+  { file, index: { rows }, compactedUpTo }: Source,
+  newest: number,
+): Generator<KeyValue, void, void> {
+  for (let row = newest; row !== NO_ROW; row = rows.get(row, 'previous')) {
+    const revision = rows.get(row, 'revision');
+    const pair = KeyValue.decode(file.read(rows.get(row, 'position'), rows.get(row, 'bytes')));
+    if (revision >= compactedUpTo || pair.version > 0n) yield { ...pair, modRevision: BigInt(revision) };
+    if (revision <= compactedUpTo) return;
+  }
+}
+
+function writeVersion(out: ChunkWriter, { modRevision, createRevision, version, lease, value }: KeyValue): void {
+  if (version === 0n) out.record(recordKind.deletion, DELETION_BYTES).i64(modRevision);
+  else {
+    out.record(recordKind.pair, PAIR_BYTES + value.length);
+    out.i64(modRevision).i64(createRevision).i64(version).i64(lease).bytes(value);
+  }
+}

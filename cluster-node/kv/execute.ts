@@ -1,0 +1,140 @@
+/** What each kind of operation does to the store. Its permissions and its form were checked before. */
+import type {
+  CompactionRequest,
+  CompactionResponse,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseRevokeRequest,
+  LeaseRevokeResponse,
+  PutResponse,
+  ResponseHeader,
+  TxnRequest,
+  TxnResponse,
+} from '../shared/contract/etcd/rpc.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { AdminState } from './admin/admin-state.ts';
+import type { Operation } from './command.ts';
+import { type EtcdError, etcdErrors } from './errors.ts';
+import type { LeaseEnd } from './lease-request.ts';
+import { type Admit, revisionHeader } from './range.ts';
+import type { StoredStamp } from './stamps.ts';
+import type { Steps } from './steps.ts';
+import type { Store } from './store.ts';
+import { deleteRange, deletionBytes, put, putError, transact } from './transaction.ts';
+
+/** The result of one operation. Headers carry the revision only; the API fills in the rest. */
+export type OperationResult =
+  | { readonly kind: 'put'; readonly response: PutResponse }
+  | { readonly kind: 'deleteRange'; readonly response: DeleteRangeResponse }
+  | { readonly kind: 'txn'; readonly response: TxnResponse }
+  | { readonly kind: 'compact'; readonly response: CompactionResponse }
+  | { readonly kind: 'leaseGrant'; readonly response: LeaseGrantResponse }
+  | { readonly kind: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
+  | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewals }
+  | { readonly kind: 'leaseEnd' | 'clock'; readonly response: { readonly header: ResponseHeader } }
+  | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
+  | { readonly kind: 'error'; readonly error: EtcdError };
+
+export interface LeaseRenewals {
+  readonly header: ResponseHeader;
+  /** Time to live of each lease that was to be renewed; null: there is no such lease. */
+  readonly seconds: readonly (number | null)[];
+}
+
+/** The entry of the log that holds the operation, and the state that it changes. */
+interface Entry {
+  readonly store: Store;
+  readonly admin: AdminState;
+  readonly slot: Slot;
+  readonly stamp: StoredStamp | undefined;
+}
+
+/**
+ * Limit on the bytes that one change may read. Every node executes it, even those that answer no client, so one
+ * client's request must fit into the memory of all of them.
+ */
+const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
+
+const admitInLog: Admit = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
+
+/** Makes the change, or the steps that make it. The caller commits the store's last revision. */
+export function execute(operation: Operation, entry: Entry): OperationResult | Steps<OperationResult> {
+  const { store, admin, slot, stamp } = entry;
+  switch (operation.kind) {
+    case 'put': {
+      const error = putError(store, operation.request);
+      return error ? { kind: 'error', error } : { kind: 'put', response: put(store, operation.request) };
+    }
+    case 'deleteRange':
+      return deleteKeys(store, operation.request);
+    case 'txn':
+      return runTransaction(store, operation.request);
+    case 'compact':
+      return compact(store, operation.request);
+    case 'leaseGrant':
+      return grantLease(entry, operation.request);
+    case 'leaseRevoke':
+      return revokeLease(store, operation.request);
+    case 'leaseRenew': {
+      const seconds = operation.request.map((id) => store.leases.renew(id, slot));
+      return { kind: 'leaseRenew', response: { header: revisionHeader(store.revision), seconds } };
+    }
+    case 'leaseEnd':
+      return endLeases(entry, operation.request);
+    case 'admin': {
+      const outcome = admin.change(operation.request);
+      if (typeof outcome !== 'boolean') return { kind: 'error', error: outcome };
+      return { kind: 'admin', response: { header: revisionHeader(store.revision), hasChanged: outcome } };
+    }
+    case 'clock': {
+      const { stamps, revision } = store;
+      const unixMs = stamp?.atUnixMs ?? Infinity;
+      if (operation.request.wrongUnixMs === stamps.lastUnixMs && unixMs < stamps.lastUnixMs) stamps.setBack(unixMs);
+      return { kind: 'clock', response: { header: revisionHeader(revision) } };
+    }
+  }
+}
+
+function* deleteKeys(store: Store, request: DeleteRangeRequest): Steps<OperationResult> {
+  const error = admitInLog(yield* deletionBytes(store, request));
+  return error ? { kind: 'error', error } : { kind: 'deleteRange', response: yield* deleteRange(store, request) };
+}
+
+function* runTransaction(store: Store, request: TxnRequest): Steps<OperationResult> {
+  const response = yield* transact(store, request, admitInLog);
+  return 'error' in response ? { kind: 'error', error: response.error } : { kind: 'txn', response };
+}
+
+function grantLease({ store, slot }: Entry, { ID: id, TTL: ttl }: LeaseGrantRequest): OperationResult {
+  const { leases } = store;
+  if (id === 0n) return { kind: 'error', error: etcdErrors.leaseNotFound };
+  if (leases.get(id) !== undefined) return { kind: 'error', error: etcdErrors.leaseExists };
+  leases.grant({ id, ttl: Number(ttl), renewedAt: slot });
+  const header = revisionHeader(store.revision);
+  return { kind: 'leaseGrant', response: { header, ID: id, TTL: ttl, error: '' } };
+}
+
+function* revokeLease(store: Store, { ID: id }: LeaseRevokeRequest): Steps<OperationResult> {
+  if (store.leases.get(id) === undefined) return { kind: 'error', error: etcdErrors.leaseNotFound };
+  yield* store.endLease(id);
+  return { kind: 'leaseRevoke', response: { header: revisionHeader(store.visibleRevision) } };
+}
+
+/** Ends each lease in a transaction of its own. */
+function* endLeases({ store, stamp }: Entry, ends: readonly LeaseEnd[]): Steps<OperationResult> {
+  for (const { id, renewedAt } of ends) {
+    if (store.leases.get(id)?.renewedAt !== renewedAt) continue;
+    yield* store.endLease(id);
+    store.commit(stamp);
+  }
+  return { kind: 'leaseEnd', response: { header: revisionHeader(store.revision) } };
+}
+
+function compact(store: Store, { revision }: CompactionRequest): OperationResult {
+  if (revision <= store.compactedUpTo) return { kind: 'error', error: etcdErrors.compacted };
+  if (revision > store.revision) return { kind: 'error', error: etcdErrors.futureRevision };
+  store.compact(Number(revision));
+  return { kind: 'compact', response: { header: revisionHeader(store.revision) } };
+}

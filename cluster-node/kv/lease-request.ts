@@ -1,0 +1,50 @@
+/**
+ * Log entries for which etcd has no message: lease renewals (eight bytes each) and lease expiries (sixteen bytes each).
+ * Numbers are big-endian.
+ */
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+
+/**
+ * A node's claim that a lease has expired. It takes effect only if the log has not renewed the lease since this slot.
+ */
+export interface LeaseEnd {
+  readonly id: bigint;
+  readonly renewedAt: Slot;
+}
+
+const ID_BYTES = 8;
+const END_BYTES = 16;
+
+export function encodeRenewals(ids: readonly bigint[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(ids.length * ID_BYTES);
+  ids.forEach((id, at) => bytes.writeBigInt64BE(id, at * ID_BYTES));
+  return bytes;
+}
+
+/** Throws RangeError for malformed bytes; likewise `decodeLeaseEnds`. */
+export function decodeRenewals(bytes: Uint8Array): bigint[] {
+  const view = viewOf(bytes, ID_BYTES);
+  return Array.from({ length: bytes.length / ID_BYTES }, (_, at) => view.getBigInt64(at * ID_BYTES));
+}
+
+export function encodeLeaseEnds(ends: readonly LeaseEnd[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(ends.length * END_BYTES);
+  ends.forEach(({ id, renewedAt }, at) => {
+    bytes.writeBigInt64BE(id, at * END_BYTES);
+    bytes.writeBigUInt64BE(BigInt(renewedAt), at * END_BYTES + ID_BYTES);
+  });
+  return bytes;
+}
+
+export function decodeLeaseEnds(bytes: Uint8Array): LeaseEnd[] {
+  const view = viewOf(bytes, END_BYTES);
+  return Array.from({ length: bytes.length / END_BYTES }, (_, at) => ({
+    id: view.getBigInt64(at * END_BYTES),
+    renewedAt: Number(view.getBigUint64(at * END_BYTES + ID_BYTES)),
+  }));
+}
+
+function viewOf(bytes: Uint8Array, recordBytes: number): DataView {
+  if (bytes.length % recordBytes !== 0) throw new RangeError(`${bytes.length} bytes are no records of ${recordBytes}`);
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}

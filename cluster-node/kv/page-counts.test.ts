@@ -1,0 +1,50 @@
+import { expect, test, vi } from 'vitest';
+import { RangeRequest } from '../shared/contract/etcd/rpc.ts';
+import { PageCounts } from './page-counts.ts';
+import { select } from './range.ts';
+import { atOnce } from './steps.ts';
+import { Store } from './store.ts';
+
+const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(5, '0')}`);
+
+function storeWith(keys: number): Store {
+  const store = new Store();
+  for (let at = 0; at < keys; at++) store.put({ key: keyOf(at), value: keyOf(at), lease: 0n });
+  store.commit();
+  return store;
+}
+
+test('pages of several lists, in any order and between changes, are what they are when counted anew', () => {
+  const store = storeWith(1500);
+  const pages = new PageCounts(store);
+  for (let step = 0; step < 600; step++) {
+    if (step % 50 === 0) {
+      atOnce(store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) }));
+      store.commit();
+    }
+    const request = RangeRequest.create({
+      key: keyOf((step * 37) % 1600),
+      rangeEnd: [Uint8Array.of(0), keyOf(1000)][step % 2] as Uint8Array,
+      revision: BigInt([0, 2, store.revision][step % 3] as number),
+      limit: 20n,
+      sortOrder: step % 7 === 0 ? 2 : 0,
+      countOnly: step % 11 === 0,
+      minModRevision: step % 13 === 0 ? 3n : 0n,
+    });
+    const at = { now: store.revision };
+    expect(atOnce(pages.select(request, at)), `step ${step}`).toEqual(atOnce(select(store, request, at)));
+  }
+});
+
+test('a list in pages visits each key a few times, not once for each page', () => {
+  const store = storeWith(20_000);
+  const pages = new PageCounts(store);
+  for (let at = 0; at < 20_000; at += 100) atOnce(store.deleteRange({ key: keyOf(at), rangeEnd: keyOf(at + 1) }));
+  store.commit();
+  const visits = vi.spyOn(store.versions, 'at');
+  for (let at = 0; at < 20_000; at += 500) {
+    const request = RangeRequest.create({ key: keyOf(at), rangeEnd: Buffer.from('l'), limit: 500n, revision: 2n });
+    expect(atOnce(pages.select(request, { now: store.revision })).count).toBe(20_000 - at);
+  }
+  expect(visits.mock.calls.length).toBeLessThan(4 * 20_000);
+});

@@ -1,0 +1,173 @@
+/** Range: select at a revision, filter, sort, cut (etcd, server/etcdserver/txn/range.go). */
+import type { KeyValue } from '../shared/contract/etcd/kv.ts';
+import {
+  RangeRequest_SortOrder as Order,
+  type RangeRequest,
+  type RangeResponse,
+  type ResponseHeader,
+  RangeRequest_SortTarget as Target,
+} from '../shared/contract/etcd/rpc.ts';
+import { type EtcdError, etcdErrors } from './errors.ts';
+import type { KeyText } from './ordered-map.ts';
+import { leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
+import { endOf, type Store } from './store.ts';
+import type { VersionRef, Versions } from './versions.ts';
+
+export type RangeResult =
+  | { readonly kind: 'range'; readonly response: RangeResponse }
+  | { readonly kind: 'error'; readonly error: EtcdError };
+
+const noValue = new Uint8Array(0);
+
+/** A header with only the revision; the API fills in the rest. */
+export function revisionHeader(revision: number): ResponseHeader {
+  return { clusterId: 0n, memberId: 0n, revision: BigInt(revision), raftTerm: 0n };
+}
+
+/** The revisions that may be read. */
+export type Readable = Pick<Store, 'visibleRevision' | 'compactedUpTo'>;
+
+/** The error of reading at `revision` (≤ 0: now), or null. */
+export function revisionError(store: Readable, revision: bigint): EtcdError | null {
+  if (revision <= 0n) return null;
+  if (revision > store.visibleRevision) return etcdErrors.futureRevision;
+  return revision < store.compactedUpTo ? etcdErrors.compacted : null;
+}
+
+/** Returns why an answer of this many bytes must not be built, or null. */
+export type Admit = (bytes: number) => EtcdError | null;
+
+/** Upper bound on the overhead of a pair in an answer, besides its key and value. */
+const PAIR_BYTES = 64;
+
+/** Reads inside the open transaction, or outside one. The request must have been checked. */
+export function* range(store: Store, request: RangeRequest): Steps<RangeResult> {
+  const error = revisionError(store, request.revision);
+  if (error) return { kind: 'error', error };
+  const { refs, more, count } = yield* select(store, request, { now: store.visibleRevision });
+  const kvs: KeyValue[] = [];
+  for (let at = 0; at < refs.length; at += STEP) {
+    if (at > 0) yield;
+    kvs.push(...pairsOf(store.versions, refs.slice(at, at + STEP), request.keysOnly));
+  }
+  return {
+    kind: 'range',
+    response: { header: revisionHeader(store.visibleRevision), kvs, more, count: BigInt(count) },
+  };
+}
+
+/** The size of the answer to this request. The revision must have been checked. */
+export function* answerBytes(store: Store, request: RangeRequest): Steps<number> {
+  const { refs } = yield* select(store, request, { now: store.visibleRevision });
+  let bytes = 0;
+  for (let at = 0; at < refs.length; at += STEP) {
+    if (at > 0) yield;
+    bytes += bytesOf(store.versions, refs.slice(at, at + STEP), request.keysOnly);
+  }
+  return bytes;
+}
+
+export function pairsOf(versions: Versions, refs: readonly VersionRef[], keysOnly: boolean): KeyValue[] {
+  return refs.map((ref) => (keysOnly ? { ...versions.pair(ref), value: noValue } : versions.pair(ref)));
+}
+
+export function bytesOf(versions: Versions, refs: readonly VersionRef[], keysOnly: boolean): number {
+  let bytes = 0;
+  for (const ref of refs) bytes += PAIR_BYTES + versions.keyBytes(ref) + (keysOnly ? 0 : versions.valueBytes(ref));
+  return bytes;
+}
+
+export function pairsBytes(pairs: readonly KeyValue[]): number {
+  return pairs.reduce((sum, { key, value }) => sum + PAIR_BYTES + key.length + value.length, 0);
+}
+
+export interface Selection {
+  /** The versions to return, in order. */
+  readonly refs: readonly VersionRef[];
+  /** The limit has cut some off. */
+  readonly more: boolean;
+  /** All keys of the range, before filters and limit. */
+  readonly count: number;
+}
+
+export interface Selecting {
+  /** The revision to read at, unless the request names one. */
+  readonly now: number;
+  /** Called in each step with the number of versions that it has added. */
+  readonly onKept?: (refs: number) => void;
+  /** The result's `count`, if it is known. Then the keys beyond the limit are not counted. */
+  readonly count?: number | undefined;
+}
+
+/** Keys in one step. With values of some kilobytes, each visit misses the processor's cache. */
+const SELECTED = STEP / 4;
+
+/** If the store changes between two steps, a view must keep the revision readable. */
+export function* select(store: Store, request: RangeRequest, selecting: Selecting): Steps<Selection> {
+  const { now, onKept, count: known } = selecting;
+  const revision = request.revision > 0n ? Number(request.revision) : now;
+  const limit = request.limit > 0n ? Number(request.limit) : Infinity;
+  const isInKeyOrder = request.sortTarget === Target.KEY && request.sortOrder !== Order.DESCEND;
+  // One more than the limit shows whether there are more.
+  const wanted = request.countOnly ? 0 : isInKeyOrder ? limit + 1 : Infinity;
+  const refs: VersionRef[] = [];
+  const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
+  let count = 0;
+  let from: KeyText | null = null;
+  for (; ; yield) {
+    const found: VersionRef[] = [];
+    from = store.someExisting(request, { revision, atMost, from }, found);
+    count += found.length;
+    const before = refs.length;
+    if (before < wanted)
+      for (const ref of filtered(store.versions, found, request)) if (refs.length < wanted) refs.push(ref);
+    onKept?.(refs.length - before);
+    if (from === null || refs.length >= wanted) break;
+  }
+  if (known !== undefined) from = null;
+  while (from !== null) {
+    const some = store.countSome(from, endOf(request), { revision, atMost: SELECTED / 2 });
+    count += some.count;
+    from = some.next;
+    if (from !== null) yield;
+  }
+  const inOrder = isInKeyOrder ? refs : yield* sorted(store.versions, refs, request);
+  const more = refs.length > limit;
+  return { refs: more ? inOrder.slice(0, limit) : inOrder, more, count: known ?? count };
+}
+
+function filtered(versions: Versions, refs: VersionRef[], request: RangeRequest): VersionRef[] {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  if (!(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)) return refs;
+  return refs.filter(
+    (ref) =>
+      isWithin(versions.revision(ref), minModRevision, maxModRevision) &&
+      isWithin(versions.createRevision(ref), minCreateRevision, maxCreateRevision),
+  );
+}
+
+/** A bound of 0 means no bound. */
+function isWithin(revision: number, min: bigint, max: bigint): boolean {
+  return (min === 0n || revision >= min) && (max === 0n || revision <= max);
+}
+
+/** `refs` come by key ascending; equal sort fields keep that order. */
+function* sorted(versions: Versions, refs: VersionRef[], request: RangeRequest): Steps<VersionRef[]> {
+  if (request.sortTarget === Target.KEY) return refs.reverse();
+  const sign = request.sortOrder === Order.DESCEND ? -1 : 1;
+  const compare = comparators[request.sortTarget];
+  const order = (a: VersionRef, b: VersionRef) => sign * compare(versions, a, b);
+  // Locks and elections ask for the oldest key of many.
+  return yield* (request.limit === 1n ? leastInSteps : sortedInSteps)(refs, order);
+}
+
+const comparators: Record<Exclude<Target, Target.KEY>, (versions: Versions, a: VersionRef, b: VersionRef) => number> = {
+  [Target.VERSION]: (versions, a, b) => versions.version(a) - versions.version(b),
+  [Target.CREATE]: (versions, a, b) => versions.createRevision(a) - versions.createRevision(b),
+  [Target.MOD]: (versions, a, b) => versions.revision(a) - versions.revision(b),
+  [Target.VALUE]: (versions, a, b) => Buffer.compare(versions.value(a), versions.value(b)),
+};
+
+export function compareBigints(a: bigint, b: bigint): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

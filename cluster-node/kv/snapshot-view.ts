@@ -1,0 +1,283 @@
+/**
+ * Reads a machine's state while it keeps applying. Only sessions and leases are copied up front: the store keeps
+ * versions, so the state of a moment ago is still there, and compaction spares it until the view is closed.
+ */
+import { crc32 } from 'node:zlib';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Frame, frameOf, putSafeInteger } from '../storage/log/record.ts';
+import type { AdminContent } from './admin/admin-change.ts';
+import type { Lease } from './leases.ts';
+import type { KeyText } from './ordered-map.ts';
+import type { SessionState } from './sessions.ts';
+import {
+  ADMIN_SNAPSHOT_FORMAT,
+  DELETION_BYTES,
+  END_BYTES,
+  HEADER_BYTES,
+  LEASE_BYTES,
+  MAX_SEQUENCES_PER_RECORD,
+  PAIR_BYTES,
+  RECORD_HEADER_BYTES,
+  recordKind,
+  SESSION_BYTES,
+  SNAPSHOT_FORMAT,
+  STAMPED_SNAPSHOT_FORMAT,
+} from '../shared/formats/snapshot-format.ts';
+import type { SnapshotScheduleState } from './snapshot-schedule.ts';
+import { writeStamps } from './snapshot-stamps.ts';
+import type { StampView } from './stamps.ts';
+import type { StoreView } from './store.ts';
+import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+
+export const MAX_CHUNK_BYTES = 64 * 1024;
+/** Limit on the versions examined per chunk: if many keys are newer than the view, there is little to write. */
+const MAX_VERSIONS_PER_CHUNK = 1024;
+const NOTHING = Buffer.alloc(0);
+
+/** A machine at one slot. */
+export class MachineSnapshot {
+  readonly slot: Slot;
+  readonly #view: StoreView;
+  readonly #sessions: readonly SessionState[];
+  readonly #leases: readonly Lease[];
+  readonly #schedule: SnapshotScheduleState;
+  readonly #admin: AdminContent | null;
+  readonly #stamps: StampView | null;
+
+  constructor(parts: {
+    slot: Slot;
+    view: StoreView;
+    sessions: SessionState[];
+    leases: Lease[];
+    schedule: SnapshotScheduleState;
+    admin: AdminContent | null;
+    stamps: StampView | null;
+  }) {
+    this.slot = parts.slot;
+    this.#view = parts.view;
+    this.#sessions = parts.sessions;
+    this.#leases = parts.leases;
+    this.#schedule = parts.schedule;
+    this.#admin = parts.admin;
+    this.#stamps = parts.stamps;
+  }
+
+  /**
+   * The stream of snapshot-format.ts in chunks of at most 64 KiB. Some are short or empty, because the work per chunk
+   * is bounded too; chunk boundaries have no meaning. A chunk is valid until the next is requested: its memory is
+   * reused, since fresh buffers would make the garbage collector scan the whole store every 32 MB. Closes the snapshot
+   * at the end, even if iteration stops early. It can be read only once.
+   */
+  *chunks(): Generator<Uint8Array, void, void> {
+    const out = new ChunkWriter();
+    try {
+      this.#writeHeader(out);
+      for (const session of this.#sessions) {
+        writeSession(out, session);
+        yield* out.full();
+      }
+      for (const { id, ttl, renewedAt } of this.#leases) {
+        out.record(recordKind.lease, LEASE_BYTES).i64(id).u64(ttl).u64(renewedAt);
+        if (out.hasFull) yield* out.full();
+      }
+      if (this.#admin !== null) writeAdmin(out, this.#admin);
+      const written = yield* this.#keys(out);
+      if (this.#stamps !== null)
+        for (const _ of writeStamps(this.#stamps, (kind, payload) => out.record(kind, payload.length).bytes(payload)))
+          yield* out.rest();
+      const crc = out.crc();
+      out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+      yield* out.rest();
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Approximate total size of all chunks. */
+  get estimatedBytes(): number {
+    return this.#view.storedBytes;
+  }
+
+  /** Releases a snapshot that will not be read. */
+  close(): void {
+    this.#view.close();
+  }
+
+  #writeHeader(out: ChunkWriter): void {
+    const { revision, compactedUpTo, hash, storedBytes } = this.#view;
+    const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
+    const unstamped = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+    const format = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
+    out.record(recordKind.header, HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
+    out
+      .u64(compactedUpTo + 1)
+      .u32(hash)
+      .u64(storedBytes)
+      .u64(lastDueSlot)
+      .u64(bytesThen)
+      .u64(bytesSince);
+  }
+
+  *#keys(out: ChunkWriter): Generator<Uint8Array, { keys: number; versions: number }, void> {
+    const { versions, revision, compactedUpTo } = this.#view;
+    const written = { keys: 0, versions: 0 };
+    let looked = 0;
+    const next = this.#view.walk();
+    for (let at = next(); at !== null; at = next()) {
+      let isFirst = true;
+      for (let ref = at.value; ref !== NO_VERSION; ref = versions.previous(ref)) {
+        if (++looked % MAX_VERSIONS_PER_CHUNK === 0) yield* out.rest();
+        if (versions.revision(ref) > revision) continue;
+        if (!versions.isKept(ref, compactedUpTo)) break;
+        if (isFirst) {
+          writeKey(out, at.key);
+          written.keys++;
+        }
+        isFirst = false;
+        writeVersion(out, versions, ref);
+        written.versions++;
+        this.#stamps?.mark(versions.revision(ref));
+        if (out.hasFull) yield* out.full();
+        if (versions.isLastKept(ref, compactedUpTo)) break;
+      }
+    }
+    return written;
+  }
+}
+
+function writeSession(out: ChunkWriter, { origin, boot, floor, applied }: SessionState): void {
+  out.record(recordKind.session, SESSION_BYTES).u16(origin).u64(boot).u64(floor);
+  for (let at = 0; at < applied.length; at += MAX_SEQUENCES_PER_RECORD) {
+    const part = applied.subarray(at, at + MAX_SEQUENCES_PER_RECORD);
+    out.record(recordKind.sequences, part.length * 8);
+    for (const sequence of part) out.u64(sequence);
+  }
+}
+
+export function writeAdmin(out: ChunkWriter, content: AdminContent): void {
+  const text = Buffer.from(JSON.stringify(content));
+  for (let at = 0; at < text.length; at += MAX_CHUNK_BYTES) {
+    const piece = text.subarray(at, at + MAX_CHUNK_BYTES);
+    out.record(recordKind.admin, piece.length).bytes(piece);
+  }
+}
+
+function writeKey(out: ChunkWriter, key: KeyText): void {
+  const bytes = Buffer.from(key, 'latin1');
+  out.record(recordKind.key, bytes.length).bytes(bytes);
+}
+
+function writeVersion(out: ChunkWriter, versions: Versions, ref: VersionRef): void {
+  if (versions.isDeletion(ref)) {
+    out.record(recordKind.deletion, DELETION_BYTES).u64(versions.revision(ref));
+    return;
+  }
+  out.pair(versions, ref);
+}
+
+export class ChunkWriter {
+  #chunk: Frame = frameOf(Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+  #length = 0;
+  #full: Uint8Array[] = [];
+  #spare: Buffer[] = [];
+  #crc = 0;
+
+  get hasFull(): boolean {
+    return this.#full.length > 0;
+  }
+
+  /** The chunks that are full. */
+  *full(): Generator<Uint8Array, void, void> {
+    const chunks = this.#full;
+    this.#full = [];
+    for (const chunk of chunks) {
+      yield chunk;
+      if (chunk.length > 0) this.#spare.push(Buffer.from(chunk.buffer));
+    }
+  }
+
+  /** Everything written. */
+  *rest(): Generator<Uint8Array, void, void> {
+    this.#cut();
+    yield* this.full();
+  }
+
+  /** CRC-32 of everything written. */
+  crc(): number {
+    this.#cut();
+    return this.#crc;
+  }
+
+  record(kind: number, payloadBytes: number): this {
+    const at = this.#reserve(RECORD_HEADER_BYTES);
+    this.#chunk.view.setUint8(at, kind);
+    this.#chunk.view.setUint32(at + 1, payloadBytes, true);
+    return this;
+  }
+
+  /** Nearly all records are pairs, so this one is written in one go. */
+  pair(versions: Versions, ref: VersionRef): void {
+    const value = versions.value(ref);
+    this.record(recordKind.pair, PAIR_BYTES + value.length);
+    const at = this.#reserve(PAIR_BYTES);
+    const chunk = this.#chunk;
+    putSafeInteger(chunk, at, versions.revision(ref));
+    putSafeInteger(chunk, at + 8, versions.createRevision(ref));
+    putSafeInteger(chunk, at + 16, versions.version(ref));
+    chunk.view.setBigInt64(at + 24, versions.lease(ref), true);
+    this.bytes(value);
+  }
+
+  u16(value: number): this {
+    const at = this.#reserve(2);
+    this.#chunk.view.setUint16(at, value, true);
+    return this;
+  }
+
+  u32(value: number): this {
+    const at = this.#reserve(4);
+    this.#chunk.view.setUint32(at, value, true);
+    return this;
+  }
+
+  u64(value: number): this {
+    const at = this.#reserve(8);
+    putSafeInteger(this.#chunk, at, value);
+    return this;
+  }
+
+  i64(value: bigint): this {
+    const at = this.#reserve(8);
+    this.#chunk.view.setBigInt64(at, value, true);
+    return this;
+  }
+
+  bytes(source: Uint8Array): void {
+    for (let done = 0; done < source.length; ) {
+      if (this.#length === MAX_CHUNK_BYTES) this.#cut();
+      const part = Math.min(source.length - done, MAX_CHUNK_BYTES - this.#length);
+      this.#chunk.bytes.set(part === source.length ? source : source.subarray(done, done + part), this.#length);
+      this.#length += part;
+      done += part;
+    }
+  }
+
+  /** Returns where to write that many bytes. It may begin another chunk. */
+  #reserve(bytes: number): number {
+    if (this.#length + bytes > MAX_CHUNK_BYTES) this.#cut();
+    this.#length += bytes;
+    return this.#length - bytes;
+  }
+
+  #cut(): void {
+    if (this.#length === 0) {
+      this.#full.push(NOTHING);
+      return;
+    }
+    const chunk = this.#chunk.bytes.subarray(0, this.#length);
+    this.#crc = crc32(chunk, this.#crc);
+    this.#full.push(chunk);
+    this.#chunk = frameOf(this.#spare.pop() ?? Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES));
+    this.#length = 0;
+  }
+}

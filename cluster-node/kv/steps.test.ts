@@ -1,0 +1,115 @@
+/** Long work is split into steps: enough that the node stays responsive, and so few that they cost little. */
+import { expect, test } from 'vitest';
+import { Random } from '../shared/basics/random.ts';
+import * as pb from '../shared/contract/etcd/rpc.ts';
+import { bytes, op, span, times, txnOf } from './machine-under-test.ts';
+import { answerBytes, range, select } from './range.ts';
+import { Scanner } from './scan.ts';
+import { atOnce, leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
+import { Store } from './store.ts';
+import { evaluate, transact } from './transaction.ts';
+import { checkWork } from './txn-work.ts';
+
+const KEYS = 2 * STEP;
+const all = span('k', 'l');
+const keyOf = (at: number) => `k${10_000 + at}`;
+const read = (options: Partial<pb.RangeRequest> = {}) => pb.RangeRequest.create({ ...all, ...options });
+const execute = (store: Store, success: pb.RequestOp[]) => transact(store, txnOf({ success }), () => null);
+
+function counted<Result>(work: Steps<Result>): { pauses: number; result: Result } {
+  for (let pauses = 0; ; pauses++) {
+    const step = work.next();
+    if (step.done) return { pauses, result: step.value };
+  }
+}
+
+function filled(keys = KEYS, value = bytes('')): Store {
+  const store = new Store();
+  store.leases.grant({ id: 1n, ttl: 9, renewedAt: 1 });
+  for (let at = 0; at < keys; at++) store.put({ key: bytes(keyOf(at)), value, lease: 1n });
+  store.commit();
+  store.resume();
+  return store;
+}
+
+test('sorting in steps is stable, and pauses after each run of 512 and each merged step', () => {
+  const random = new Random(1);
+  const items = times(KEYS, (at) => ({ at, rank: random.integer(0, 50) }));
+  const byRank = (a: { rank: number }, b: { rank: number }) => a.rank - b.rank;
+  const expected = items.toSorted(byRank);
+  const { pauses, result } = counted(sortedInSteps(items, byRank));
+  expect([pauses, JSON.stringify(result)]).toEqual([15 + 4, JSON.stringify(expected)]);
+  expect(counted(leastInSteps(items, byRank))).toEqual({ pauses: 1, result: expected.slice(0, 1) });
+});
+
+test('a read selects 1,024 keys in a step, and returns or measures 4,096', () => {
+  const store = filled();
+  const { pauses, result } = counted(range(store, read()));
+  const keys = result.kind === 'range' ? result.response.kvs.map(({ key }) => key) : [];
+  expect([pauses, Buffer.concat(keys).toString()]).toEqual([7 + 1, times(KEYS, keyOf).join('')]);
+  expect(counted(answerBytes(store, read()))).toEqual({ pauses: 7 + 1, result: KEYS * (64 + 6) });
+  expect(counted(range(store, read({ limit: 1n, sortTarget: pb.RangeRequest_SortTarget.MOD }))).pauses).toBe(7 + 1);
+});
+
+test('a read with a limit keeps one more version than it returns, and stops there if the count is known', () => {
+  const kept: number[] = [];
+  const selecting = { now: 2, count: KEYS, onKept: (refs: number) => void kept.push(refs) };
+  const selection = counted(select(filled(), read({ limit: 1500n }), selecting));
+  expect(selection).toMatchObject({ pauses: 1, result: { more: true, count: KEYS } });
+  expect(kept).toEqual([1024, 477]);
+});
+
+test('counting keys that have changed since the revision takes steps', () => {
+  const store = filled();
+  atOnce(store.deleteRange(all));
+  store.commit();
+  const { pauses, result } = counted(select(store, read({ countOnly: true }), { now: 2 }));
+  expect(result.count).toBe(KEYS);
+  expect(pauses).toBeGreaterThan(KEYS / 1024);
+});
+
+test('a deletion pauses after 1,024 keys, deleted ones too, or after a mebibyte', () => {
+  const store = filled(2500);
+  expect(counted(store.deleteRange(all))).toEqual({ pauses: 2, result: 2500 });
+  store.resume();
+  expect(counted(store.deleteRange(all))).toEqual({ pauses: 2, result: 0 });
+  expect(counted(filled(10, Buffer.alloc(2 ** 18)).deleteRange(all))).toEqual({ pauses: 2, result: 10 });
+});
+
+test('the end of a lease pauses while it collects, sorts and deletes the keys', () => {
+  expect(counted(filled(2048).endLease(1n)).pauses).toBe(2 + 3 + 2);
+});
+
+test.for<[string, number, pb.RequestOp]>([
+  ['a put', 0, op.put('a')],
+  ['a read of one key', 0, op.range(span('a'))],
+  ['a deletion of one key', 0, op.delete(span('a'))],
+  ['a read of a range', 2, op.range(all)],
+  ['a read of the past', 2, op.range({ ...span('a'), revision: 1n })],
+  ['a deletion of a range', 2, op.delete(all)],
+])('a transaction with %s pauses %i times', ([, pauses, operation]) => {
+  expect(counted(execute(filled(3), [operation])).pauses).toBe(pauses);
+});
+
+test('compares pause by the number of keys, of ranges and of compared bytes', () => {
+  const { VALUE, MOD } = pb.Compare_CompareTarget;
+  const pauses = (store: Store, parts: Partial<pb.Compare>, count = 1) => {
+    const compare = times(count, () =>
+      pb.Compare.create({ ...all, result: pb.Compare_CompareResult.GREATER, ...parts }),
+    );
+    return counted(evaluate(new Scanner(store), txnOf({ compare }), 2)).pauses;
+  };
+  const large = filled(10, Buffer.alloc(2 ** 19));
+  expect([VALUE, MOD].map((target) => pauses(large, { target }))).toEqual([2, 0]);
+  expect([pauses(filled(), {}), pauses(large, span(keyOf(0)), 1000)]).toEqual([2, 2]);
+});
+
+test('the check for too much work pauses in long histories', () => {
+  const store = new Store();
+  for (let version = 0; version < STEP; version++) {
+    store.put({ key: bytes('h'), value: bytes(''), lease: 0n });
+    store.commit();
+  }
+  const reads = times(5, () => op.range({ ...span('h'), revision: 1n }));
+  expect(counted(checkWork(store, txnOf({ success: [op.put('a'), ...reads] })))).toEqual({ pauses: 5, result: null });
+});

@@ -1,0 +1,97 @@
+/**
+ * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
+ * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
+ * does so for a recovery; `replay` executes pieces of the log on a backup;
+ * `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
+ * `drives` reads SMART; `send` writes backups to a folder for a node in a sandbox;
+ * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
+ */
+import { parseArgs } from 'node:util';
+import { nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
+import { VERSION } from '../shared/basics/version.ts';
+
+const USAGE = `usage: synod-node run --config FILE
+       synod-node agent [--place home|system]
+       synod-node supervise --node-dir DIR
+       synod-node inspect --data DIR [--json] [--records FROM..TO]
+       synod-node inspect --data DIR --recording [--json] [--from TIME] [--to TIME]
+       synod-node maintenance enter|exit [--help]
+       synod-node drives [FILE]
+       synod-node version`;
+
+async function main(argv: readonly string[]): Promise<number> {
+  const [command, ...rest] = argv;
+  switch (command) {
+    case 'run':
+      return run(rest);
+    case 'agent':
+      return (await import('../programs/agent/agent.ts')).runAgent(rest);
+    case 'supervise':
+      return (await import('../programs/supervisor/supervise.ts')).runSupervisor(rest);
+    case 'pause':
+      return (await import('../programs/supervisor/pause-holder.ts')).holdPause(rest);
+    case 'password-thread':
+      return (await import('../server/clients/password-thread.ts')).servePasswords();
+    case 'alert-thread':
+      return (await import('../services/alerts/alert-thread.ts')).serveAlerts();
+    case 'backup':
+      return (await import('../services/backups/jobs.ts')).runBackupJob();
+    case 'send':
+      return (await import('../services/backups/sender.ts')).runSender();
+    case 'maintenance':
+      return (await import('../programs/maintenance/command.ts')).runMaintenance(rest);
+    case 'drives':
+      return (await import('../monitoring/hardware/drives-command.ts')).runDrives(rest);
+    case 'inspect':
+      return inspect(rest);
+    case 'salvage':
+      return forEngine(command, async () => (await import('../programs/inspect/salvage/command.ts')).runSalvage(rest));
+    case 'replay':
+      return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runReplay());
+    case 'version':
+    case '--version':
+      process.stdout.write(`${VERSION}\n`);
+      return nodeExitCodes.stopped;
+    default:
+      process.stderr.write(`${USAGE}\n`);
+      return nodeExitCodes.badConfig;
+  }
+}
+
+async function run(argv: readonly string[]): Promise<number> {
+  try {
+    const { values } = parseArgs({ args: [...argv], options: { config: { type: 'string' } } });
+    if (values.config !== undefined) return (await import('./run-node.ts')).runNode(values.config);
+    process.stderr.write(`synod-node run: --config FILE is missing\n${USAGE}\n`);
+  } catch (error) {
+    process.stderr.write(`synod-node run: ${(error as Error).message}\n${USAGE}\n`);
+  }
+  return nodeExitCodes.badConfig;
+}
+
+async function inspect(argv: readonly string[]): Promise<number> {
+  try {
+    return await (await import('../programs/inspect/command.ts')).runInspect(argv);
+  } catch (error) {
+    process.stderr.write(`synod-node inspect: ${(error as Error).message}\n${USAGE}\n`);
+    return nodeExitCodes.badConfig;
+  }
+}
+
+/** The engine shows the last line of a failure. */
+async function forEngine(command: string, work: () => Promise<number>): Promise<number> {
+  try {
+    return await work();
+  } catch (error) {
+    process.stderr.write(`synod-node ${command}: ${(error as Error).message}\n`);
+    return nodeExitCodes.crashed;
+  }
+}
+
+main(process.argv.slice(2)).then(
+  (code) => process.exit(code),
+  (error: unknown) => {
+    process.stderr.write(`synod-node: ${error instanceof Error ? error.stack : String(error)}\n`);
+    process.exit(nodeExitCodes.crashed);
+  },
+);

@@ -1,0 +1,103 @@
+/** Which exit an error leads to. After a passing error the service manager starts the node again and again; after a final one it stays down. */
+import { AdminSocketError } from '../server/api/admin.ts';
+import type { InvariantError } from '../shared/basics/invariant.ts';
+import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
+import { ListenError } from '../server/net/listen.ts';
+import type { ConfigError } from '../server/birth/load-config.ts';
+import { KeyUnreadableError } from '../server/birth/node-certificates.ts';
+import { noteDiskFailure } from '../storage/disk-failures.ts';
+import { InjectedDiskError } from '../storage/disk-gate.ts';
+import {
+  DataDamagedError,
+  DataLockedError,
+  DataMismatchError,
+  isNoSpace,
+  isOutOfDescriptors,
+  isReadOnly,
+} from '../storage/errors.ts';
+import { SupersededError } from '../storage/superseded.ts';
+import { isDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
+
+export interface Exit {
+  readonly code: NodeExitCode;
+  /** The last line of the node's log. */
+  readonly text: string;
+}
+
+export function exitForConfig(error: ConfigError): NodeExitCode {
+  const { cause } = error;
+  const isKey = cause instanceof KeyUnreadableError;
+  if (isOutOfDescriptors(isKey ? cause.cause : cause)) return nodeExitCodes.outOfDescriptors;
+  return isKey ? nodeExitCodes.keyUnreadable : nodeExitCodes.badConfig;
+}
+
+export function exitForViolation({ message }: InvariantError): Exit {
+  return {
+    code: nodeExitCodes.invariantViolated,
+    text:
+      `${message}. The node stopped to protect its data. The cause is a bug in Synod or faulty memory. ` +
+      'Keep this log for a bug report and start the node; if it stops again, replace it.',
+  };
+}
+
+export function exitForStart(dataDir: string, error: unknown): Exit {
+  if ((error as NodeJS.ErrnoException).code === 'EIO') return exitForDisk(dataDir, error);
+  const text = `the node cannot start: ${(error as Error).message}`;
+  if (error instanceof AdminSocketError && isDenied(systemErrorOf(error))) return { code: codeOf(error), text };
+  const passing = passingExit(dataDir, error) ?? passingExit(dataDir, (error as Error).cause);
+  return passing === null ? { code: codeOf(error), text } : { ...passing, text: `${text}; ${passing.text}` };
+}
+
+/** After a disk error nobody knows what is on disk. One restart may read and check the log again; the next error keeps the node down. */
+export function exitForDisk(dataDir: string, error: unknown): Exit {
+  const passing = passingExit(dataDir, error);
+  if (passing !== null) return passing;
+  const what = `reading or writing the log in ${dataDir} failed`;
+  const once = {
+    code: nodeExitCodes.diskFailed,
+    text: `${what}; what is on disk is unknown until the node has read it again`,
+  };
+  try {
+    // An injected failure must not count against the real disk.
+    if (error instanceof InjectedDiskError || !noteDiskFailure(dataDir, Date.now())) return once;
+  } catch (cause) {
+    // A file system that finds damage fails the write in progress, and then turns read-only.
+    const readOnly = isReadOnly(cause) ? passingExit(dataDir, cause) : null;
+    if (readOnly !== null) return readOnly;
+  }
+  return {
+    code: nodeExitCodes.diskStoodDown,
+    text:
+      `${what}, not for the first time: the node stands down because its disk cannot be trusted. Look at the disk (dmesg, ` +
+      'smartctl) and start the node again by hand, or replace it.',
+  };
+}
+
+/** null: the error is not one that says nothing against the data. */
+function passingExit(dataDir: string, error: unknown): Exit | null {
+  if (isNoSpace(error))
+    return { code: nodeExitCodes.diskFull, text: `no space left in ${dataDir}; free some and start the node again` };
+  if (isOutOfDescriptors(error))
+    return {
+      code: nodeExitCodes.outOfDescriptors,
+      text: 'no file descriptor is left; raise the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',
+    };
+  if (isDenied(systemErrorOf(error)))
+    return {
+      code: nodeExitCodes.accessDenied,
+      text: `the user who runs the node needs permission to read and write all of ${dataDir} (chown, chmod)`,
+    };
+  if (!isReadOnly(error)) return null;
+  return {
+    code: nodeExitCodes.diskReadOnly,
+    text: `the file system of ${dataDir} is read-only; look at dmesg, check it (fsck) and mount it for writing`,
+  };
+}
+
+function codeOf(error: unknown): NodeExitCode {
+  if (error instanceof AdminSocketError) return nodeExitCodes.badConfig;
+  if (error instanceof ListenError) return nodeExitCodes.portUnavailable;
+  if (error instanceof DataLockedError) return nodeExitCodes.dataLocked;
+  if (error instanceof DataDamagedError || error instanceof DataMismatchError) return nodeExitCodes.dataRefused;
+  return error instanceof SupersededError ? nodeExitCodes.superseded : nodeExitCodes.crashed;
+}

@@ -1,0 +1,71 @@
+/** Connects the effects of the core with the parts of the node that carry them out. */
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import { quorumSizesOf } from '../shared/contract/cluster/configuration.ts';
+import type { PaxosCore } from '../paxos/core.ts';
+import type { PendingCalls } from '../server/clients/pending.ts';
+import { CoreLoop, type CoreParts } from '../server/loop/core-loop.ts';
+import type { Ticker } from '../server/loop/ticker.ts';
+import { fetchState } from '../server/state/fetch-state.ts';
+import type { ReplicaCheck } from '../server/state/replica-check.ts';
+import { SnapshotOffers } from '../server/state/snapshot-offers.ts';
+import type { StateKeeper } from '../server/state/state-keeper.ts';
+import type { NodeParts } from './node-parts.ts';
+
+const UNREADABLE = { ms: 10_000, overText: 'no further read of the log has failed' };
+
+export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
+  readonly boot: number;
+  readonly ticker: Ticker;
+  readonly state: StateKeeper;
+  readonly check: ReplicaCheck;
+  readonly pending: PendingCalls;
+  /** The machine has applied everything up to this slot. */
+  readonly onApplied: (slot: Slot) => void;
+}
+
+export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
+  const { loaded, storage, snapshots, membership, eventLog, alarms, boot, state, pending, onApplied } = parts;
+  const { self } = loaded;
+  const offers = new SnapshotOffers();
+  const loop: CoreLoop = new CoreLoop(core, {
+    nowMs: () => performance.now(),
+    log: storage,
+    apply: (slot, value) => state.apply(slot, value),
+    decidesAlone: () => quorumSizesOf(membership.configuration).phase2 === 1,
+    peers: parts.peers,
+    onApplied: ({ request, result }) => {
+      if (request.origin === self.memberSlot && request.boot === boot) pending.applied(request.sequence, result);
+    },
+    onAppliedUpTo: (slot) => onApplied(slot),
+    onReadTaken: () => pending.readTaken(),
+    onReadReady: ({ sequence }, readSlot) => {
+      pending.readReady(sequence, readSlot);
+      pending.appliedUpTo(state.machine.appliedUpTo);
+    },
+    onRefused: ({ sequence }, reason) => pending.refused(sequence, reason),
+    onLost: ({ sequence }) => pending.lost(sequence),
+    onEvent: (event) => {
+      eventLog.onCoreEvent(event);
+      if (event.kind === 'contradicted') parts.check.logs.onContradicted(event.from, event.slot);
+    },
+    onLogUnreadable: ({ message }) =>
+      alarms.raiseFor({ kind: 'logUnreadable', text: `the log could not be read for a peer: ${message}` }, UNREADABLE),
+    onEntryDamaged: parts.onEntryDamaged,
+    snapshotSlot: () => snapshots.shared?.slot ?? 0,
+    offersSnapshot: (to, fromSlot) => {
+      const snapshot = snapshots.shared;
+      if (snapshot === null || parts.audit.isDisputed(snapshot.slot)) return false;
+      return offers.offers({ to, fromSlot, snapshot, logBytes: storage.bytesBetween(fromSlot, snapshot.slot) });
+    },
+    onFetchSnapshot: (from, minSlot) =>
+      void fetchState({ from, minSlot }, { snapshots, storage, alarms, state, submit: (input) => loop.submit(input) }),
+    onInstall: (slot) => {
+      state.install(slot);
+      if (snapshots.newest?.slot === slot) parts.check.onSnapshot(snapshots.newest);
+      onApplied(state.machine.appliedUpTo);
+    },
+    onTicked: parts.onTicked,
+    onDrained: () => parts.ticker.wakeBy(core.restsUntilMs),
+  });
+  return loop;
+}

@@ -1,0 +1,57 @@
+/** What the start hands to the running node. */
+import type { Logger } from 'pino';
+import type { AdminServer } from '../server/api/admin.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Hello } from '../server/peer/codec.ts';
+import type { Recorder } from '../monitoring/recorder/recorder.ts';
+import type { DutiesWatch } from '../server/birth/duties-watch.ts';
+import type { LoadedConfig } from '../server/birth/load-config.ts';
+import type { RecoveredNode } from '../server/birth/recover.ts';
+import type { Alarms } from '../server/events/alarms.ts';
+import type { DiskEvents } from '../server/events/disk-events.ts';
+import type { EventLog } from '../server/events/event-log.ts';
+import type { DowntimePort } from '../server/admin/effects.ts';
+import type { KnownDisks } from '../server/members/known-disks.ts';
+import type { Membership } from '../server/members/membership.ts';
+import type { LargeWrites } from '../server/state/large-writes.ts';
+import type { LogNotes } from '../server/state/log-notes.ts';
+import type { LogTrimmer } from '../server/state/log-trimmer.ts';
+import type { PauseSnapshots } from '../server/state/pause-snapshots.ts';
+import type { Snapshots } from '../server/state/snapshots.ts';
+import type { StateAudit } from '../server/state/state-audit.ts';
+import type { NodeMeters } from '../server/telemetry/sample.ts';
+import type { EntryDamagedError } from '../storage/errors.ts';
+import type { Storage } from '../storage/storage.ts';
+import type { HostWatch } from '../monitoring/hardware/host-watch.ts';
+
+export interface NodeParts {
+  readonly loaded: LoadedConfig;
+  readonly storage: Storage;
+  readonly diskEvents: DiskEvents;
+  readonly recovered: RecoveredNode;
+  readonly membership: Membership;
+  readonly snapshots: Snapshots;
+  readonly trimmer: LogTrimmer;
+  readonly pauses: PauseSnapshots;
+  readonly audit: StateAudit;
+  readonly disks: KnownDisks;
+  readonly largeWrites: LargeWrites;
+  readonly logNotes: LogNotes;
+  readonly duties: DutiesWatch;
+  readonly hello: Hello;
+  readonly meters: NodeMeters;
+  readonly eventLog: EventLog;
+  readonly recorder: Recorder;
+  readonly host: HostWatch;
+  readonly alarms: Alarms;
+  /** The admin server, already listening. */
+  readonly admin: AdminServer;
+  readonly logger: Logger;
+  /** This node's state differs from the majority's. It must restart and rebuild it; snapshots above the slot cannot be trusted. */
+  readonly onStateDiverged: (reason: string, trustedUpTo: Slot) => void;
+  /** A peer is in this later generation of the cluster. The node has stopped serving, and must end for good. */
+  readonly onSuperseded: (generationId: string) => void;
+  readonly onEntryDamaged: (error: EntryDamagedError) => void;
+  readonly onTicked: () => void;
+  readonly downtime: DowntimePort;
+}

@@ -1,0 +1,400 @@
+/**
+ * A running node: the pure core (paxos/) between a disk (storage/), the other nodes (peer/), the replicated machine
+ * (machine/) and clients (api/). Everything happens on one thread: every event becomes an input of the core, the core
+ * answers with effects, and server/loop/core-loop.ts carries them out. This file connects the parts, opens them in
+ * order and closes them in order: the log is read and executed before the node speaks to anyone, and synced after it
+ * has fallen silent.
+ */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeAlerts } from '../services/alerts/node-alerts.ts';
+import { type ClientServer, clientBoundsOf, createClientServer } from '../server/api/client-server.ts';
+import { listenForMetrics } from '../server/api/plain/metrics-listener.ts';
+import { VERSION } from '../shared/basics/version.ts';
+import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
+import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';
+import type { MemberAddress } from '../shared/contract/cluster/node-config.ts';
+import type { NodeGlance } from '../shared/contract/calls/sample.ts';
+import { explainListen } from '../server/net/listen.ts';
+import { createLoop } from './node-loop.ts';
+import type { NodeParts } from './node-parts.ts';
+import type { CoreEvent, Input } from '../paxos/interface.ts';
+import { LinkFilter } from '../server/peer/link-filter.ts';
+import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
+import { adminHandlers } from '../server/admin/admin-handlers.ts';
+import { createCore } from '../server/birth/create-core.ts';
+import { ClientPort } from '../server/clients/client-port.ts';
+import type { PendingCalls } from '../server/clients/pending.ts';
+import type { ServingGate } from '../server/clients/serving-gate.ts';
+import { ServingWatch } from '../server/clients/serving-watch.ts';
+import { DescriptorWatch } from '../server/events/descriptor-watch.ts';
+import { NodeFaults } from '../server/admin/node-faults.ts';
+import type { CoreLoop } from '../server/loop/core-loop.ts';
+import { LogDisk } from '../server/loop/log-disk.ts';
+import { PeerLinks } from '../server/loop/peer-links.ts';
+import { Ticker } from '../server/loop/ticker.ts';
+import { bestSuccessor, Handover } from '../server/members/handover.ts';
+import { LeaderPlacement } from '../server/members/leader-placement.ts';
+import { MemberChanges } from '../server/members/member-changes.ts';
+import { Reconfiguring } from '../server/members/reconfiguring.ts';
+import { Revocations } from '../server/members/revocations.ts';
+import { FileGuard } from '../server/state/file-guard.ts';
+import type { ReplicaCheck } from '../server/state/replica-check.ts';
+import type { InstalledState } from '../server/state/snapshots.ts';
+import { StateKeeper } from '../server/state/state-keeper.ts';
+import { HealthWatch } from '../server/telemetry/health-watch.ts';
+import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
+import { nodeGlance } from '../server/telemetry/sample.ts';
+import { startBackups } from './start-backups.ts';
+import { startGate } from './start-gate.ts';
+import { startRecording } from './start-recording.ts';
+import { startTurns } from './start-turns.ts';
+import { hasServed } from '../shared/contract/cluster/generation.ts';
+import { residentBytes } from '../server/process/resident-bytes.ts';
+
+const HANDOVER_ON_STOP_MS = 1000;
+const CLIENT_GRACE_MS = 500;
+/** Time to tell clients that are still connected after the grace period that this node stops. */
+const LAST_WORD_MS = 100;
+/** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
+const SWEPT_VERSIONS_PER_MS = 100;
+/** A service manager waits ten seconds for a node to stop. */
+const REWRITE_ON_STOP_MS = 6000;
+const BOOT_BITS = 48;
+
+export class SynodNode {
+  /** Identifies this run of the node. */
+  readonly #boot = randomInt(1, 2 ** BOOT_BITS - 1);
+  readonly #parts: NodeParts;
+  readonly #self: MemberAddress;
+  readonly #memory: MemoryWatch;
+  readonly #faults: NodeFaults;
+  readonly #logDisk: LogDisk;
+  readonly #check: ReplicaCheck;
+  readonly #gate: ServingGate;
+  readonly #links: PeerLinks;
+  readonly #state: StateKeeper;
+  readonly #pending: PendingCalls;
+  readonly #loop: CoreLoop;
+  readonly #files: FileGuard;
+  readonly #descriptors: DescriptorWatch;
+  readonly #health: HealthWatch;
+  readonly #handover: Handover;
+  readonly #placement: LeaderPlacement;
+  readonly #port: ClientPort;
+  readonly #clients: ClientServer;
+  readonly #reconfiguring: Reconfiguring;
+  readonly #serving: ServingWatch;
+  readonly #sampler: RecorderSampler;
+  readonly #alerts: NodeAlerts;
+  readonly #backups: ReturnType<typeof startBackups>;
+  readonly #turns: ReturnType<typeof startTurns>;
+  readonly #ticker: Ticker;
+  #closeMetrics: (() => void) | null = null;
+  #isStopping = false;
+
+  constructor(parts: NodeParts) {
+    const { loaded, recovered, membership, snapshots, eventLog, alarms } = parts;
+    const { config, self } = loaded;
+    this.#parts = parts;
+    this.#self = self;
+    // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
+    const submit = (input: Input) => this.#loop.submit(input);
+    this.#memory = new MemoryWatch({
+      quotaBytes: config.quotaBytes,
+      onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text }),
+    });
+    const filter = new LinkFilter(self.memberSlot);
+    this.#faults = new NodeFaults({
+      filter,
+      clients: { add: (rule) => this.#clients.filter.add(rule) },
+      gate: parts.storage.gate,
+      downtime: parts.downtime,
+      random: Math.random,
+      nowMs: () => performance.now(),
+      onEnd: (faultId, how) => eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${how}` }),
+    });
+    this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
+    const later = { links: () => this.#links, loop: () => this.#loop, port: () => this.#port };
+    const { check, gate, pending } = startGate(parts, later);
+    [this.#check, this.#gate, this.#pending] = [check, gate, pending];
+    this.#links = new PeerLinks({
+      ...parts,
+      check,
+      self,
+      tls: loaded.peerTls,
+      revocations: new Revocations({ ...loaded, logger: parts.logger }),
+      promised: recovered.core.promised,
+      filter,
+      logDisk: this.#logDisk,
+      isLoopBacklogged: () => this.#loop.isBacklogged,
+      submit,
+      onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
+      onSuperseded: (generationId) => this.#onSuperseded(generationId),
+      hasServed: () => hasServed(this.#loop.status().decidedUpTo, loaded.seed),
+      onMemberCall: (from, call) => {
+        if ('id' in call) memberChanges.onCall(from, call);
+        else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
+        else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
+        else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
+        else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
+        else this.#placement.onCall(from, call);
+      },
+      onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
+      machine: () => this.#state.machine,
+      serveSnapshot: (from, socket) => snapshots.serve(from, socket),
+    });
+    this.#state = new StateKeeper(recovered.machine, {
+      ...parts,
+      check,
+      hasOlderMember: () => this.#links.hasOlderMember,
+      onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
+    });
+    this.#ticker = new Ticker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
+    const core = createCore(loaded, recovered, this.#boot);
+    this.#loop = createLoop(core, {
+      ...parts,
+      boot: this.#boot,
+      state: this.#state,
+      check,
+      pending,
+      peers: this.#links.transport,
+      ticker: this.#ticker,
+      onApplied: (slot) => this.#port.onApplied(slot),
+      // If the file was cut short, ending would lose the only copy, which is in memory.
+      onEntryDamaged: (damage) =>
+        void this.#files.lookAgain().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
+    });
+    this.#files = new FileGuard({
+      ...parts,
+      dataDir: loaded.dataDir,
+      state: () => this.#stateNow(),
+      acceptedAbove: (slot) => core.acceptedAbove(slot),
+      onDurable: (upTo) => submit({ kind: 'durable', upTo }),
+    });
+    this.#health = new HealthWatch(this.#ticker.shortestMs, (health) => {
+      this.#placement.health = health;
+      submit({ kind: 'health', health });
+    });
+    const following = {
+      self: self.memberSlot,
+      status: () => this.#loop.status(),
+      configuration: () => membership.configuration,
+      submit,
+      onEvent: (listener: (event: CoreEvent) => void) => eventLog.listen(listener),
+      nameOf: (member: MemberSlot) => membership.nameOf(member),
+    };
+    this.#handover = new Handover(following);
+    this.#placement = new LeaderPlacement({
+      ...following,
+      config,
+      eventLog,
+      handover: this.#handover,
+      send: (to, call) => this.#links.sendCall(to, call),
+      hasFault: () => this.#faults.list().length > 0,
+      isStrained: () => this.#isStopping || this.#memory.isShort || this.#turns.holder === self.memberSlot,
+    });
+    this.#reconfiguring = new Reconfiguring(following);
+    const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
+    const memberChanges: MemberChanges = new MemberChanges({
+      ...following,
+      reconfiguring: this.#reconfiguring,
+      links: this.#links,
+      stepDown,
+    });
+    this.#port = new ClientPort({
+      ...parts,
+      config,
+      self,
+      boot: this.#boot,
+      pending,
+      state: this.#state,
+      check,
+      gate,
+      loop: this.#loop,
+      logDisk: this.#logDisk,
+      memory: this.#memory,
+      links: this.#links,
+      memberChanges,
+      handover: this.#handover,
+      placement: this.#placement,
+      metricSources: () => ({ host: parts.host, probes: this.#serving.report().probes, loaded }),
+    });
+    this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
+    this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
+    this.#serving = new ServingWatch({ ...parts, status: following.status });
+    this.#sampler = this.#startRecording();
+    const glance = () => this.#glance();
+    this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
+    this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
+    this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, links: this.#links, gate, filter });
+    parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
+    parts.diskEvents.on('stalled', (isStalled, error) => {
+      this.#logDisk.onStalled(isStalled, error);
+      // While nothing becomes durable this node must not lead.
+      this.#health.onDiskFull(this.#logDisk.isFull, performance.now());
+    });
+  }
+
+  async open(): Promise<void> {
+    const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
+    const { clientPort, peerPort } = this.#self;
+    const { peer, client: host } = this.#parts.loaded.listen;
+    this.#check.open(performance.now());
+    this.#links.expectAt(this.#state.machine.admin.places);
+    await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
+    const listening = this.#clients.listen({ host, port: clientPort }).then(() => undefined);
+    await explainListen({ purpose: 'client', host, port: clientPort }, listening);
+    await this.#clients
+      .listenLocally(this.#parts.loaded.apiSocket)
+      .catch((err: unknown) => logger.warn({ err }, 'the client API has no unix socket'));
+    const metrics = metricsListenerOf(this.#parts.loaded.config, host);
+    if (metrics !== null) this.#closeMetrics = await listenForMetrics(this.#port, metrics);
+    this.#ticker.start();
+    const { decidedUpTo } = recovered.core;
+    logger.info({ ...storage.found, decidedUpTo }, 'read the log');
+    eventLog.onDamages(storage.damages, recovered.core.faulty.length > 0);
+    if (snapshots.newest !== null) this.#check.onSnapshot(snapshots.newest);
+    eventLog.record({ kind: 'started', text: `started ${VERSION} with ${decidedUpTo} decided slots` });
+    this.#alerts.open();
+    admin.serve(
+      adminHandlers({
+        ...this.#parts,
+        boot: this.#boot,
+        alerts: this.#alerts,
+        turns: this.#turns,
+        faults: this.#faults,
+        handover: this.#handover,
+        placement: this.#placement,
+        reconfiguring: this.#reconfiguring,
+        glance: () => this.#glance(),
+        serving: this.#serving,
+        backups: this.#backups,
+        port: this.#port,
+        status: () => this.#loop.status(),
+      }),
+    );
+  }
+
+  /** Hands over leadership if this node leads, finishes the clients' calls, archives the end of the log, and closes everything. */
+  async stop(): Promise<void> {
+    if (this.#isStopping) return;
+    this.#isStopping = true;
+    const archiveTail = this.#backups?.prepareStop();
+    await this.#handOverToBest(HANDOVER_ON_STOP_MS);
+    this.#port.isStopping = true;
+    const lastWord = setTimeout(() => this.#pending.stop(), CLIENT_GRACE_MS);
+    await this.#clients.close(CLIENT_GRACE_MS + LAST_WORD_MS);
+    clearTimeout(lastWord);
+    await archiveTail?.();
+    await this.close();
+  }
+
+  /** Closes everything at once. */
+  async close(): Promise<void> {
+    const { snapshots, storage, disks, largeWrites, logNotes, admin } = this.#parts;
+    this.#isStopping = this.#port.isStopping = true;
+    this.#ticker.stop();
+    this.#closeMetrics?.();
+    this.#alerts.close();
+    this.#backups?.close();
+    this.#pending.stop();
+    this.#loop.stop();
+    // A stalled disk would keep the log from closing.
+    this.#faults.close();
+    // Files lost in the last second would be missed at the next start.
+    await Promise.race([this.#files.lookAgain(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
+    await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
+    await Promise.all([largeWrites.close(), logNotes.close()]);
+    await storage.close();
+    await admin.close();
+  }
+
+  #onTick(nowMs: number, plannedMs: number): boolean {
+    const writingForMs = this.#parts.storage.writingForMs(nowMs);
+    this.#health.onTick(nowMs, Math.max(writingForMs, this.#files.heldForMs(nowMs)), plannedMs);
+    this.#parts.meters.onTick(nowMs, plannedMs, writingForMs);
+    this.#sampler.onTick(nowMs);
+    this.#loop.submit({ kind: 'tick' });
+    this.#check.logs.tick(nowMs);
+    this.#gate.tick(nowMs);
+    this.#port.tick(nowMs);
+    this.#serving.tick(nowMs, this.#state.machine.revision);
+    this.#links.tick(nowMs);
+    this.#placement.tick(nowMs);
+    this.#turns.tick(nowMs);
+    const isSweeping = this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#ticker.shortestMs);
+    this.#memory.look(this.#state.machine.held, nowMs);
+    this.#parts.largeWrites.look(this.#state.machine);
+    this.#files.tick(nowMs);
+    this.#descriptors.tick(nowMs);
+    this.#parts.snapshots.retry(() => this.#stateNow(), nowMs);
+    if (this.#loop.leaderBallot > 0) this.#parts.pauses.tick(this.#state, this.#parts.snapshots, nowMs);
+    this.#parts.alarms.tick(nowMs);
+    void this.#parts.host.tick();
+    return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
+  }
+
+  #stateNow(): InstalledState {
+    return { machine: this.#state.machine, configuration: this.#parts.membership.configuration };
+  }
+
+  #onDurable(upTo: number, tookMs: number): void {
+    this.#parts.meters.onSync(tookMs);
+    this.#health.onSync(tookMs);
+    this.#files.onWritten(upTo);
+  }
+
+  #onSuperseded(generationId: string): void {
+    if (this.#isStopping) return;
+    this.#isStopping = this.#port.isStopping = true;
+    this.#loop.stop();
+    this.#parts.onSuperseded(generationId);
+  }
+
+  #startRecording(): RecorderSampler {
+    return startRecording(this.#parts, { boot: this.#boot, port: this.#port }, () => ({
+      core: this.#loop.status(),
+      ...this.#port.takeFigures(),
+      dataBytes: this.#parts.storage.dataBytes,
+      inMaintenance: this.#turns.holder,
+      isDiskFull: this.#logDisk.isFull,
+      isMemoryShort: this.#memory.isShort,
+      serving: this.#serving.report(),
+    }));
+  }
+
+  #glance(): NodeGlance {
+    return nodeGlance({
+      ...this.#parts,
+      self: this.#self,
+      version: VERSION,
+      process: { pid: process.pid, residentBytes: residentBytes() },
+      core: this.#loop.status(),
+      machine: this.#state.machine,
+      alerts: this.#alerts.status,
+      snapshotSlot: this.#parts.snapshots.newestSlot,
+      alarms: this.#parts.alarms.list(),
+      pendingCalls: this.#pending.size,
+      watchers: this.#port.watches.size,
+      isConnected: (member) => this.#links.transport.isConnected(member),
+      faults: this.#faults.list(),
+      quotaBytes: this.#memory.quotaBytes,
+      backups: this.#backups?.report(),
+      serving: this.#serving.report(),
+      maintenance: this.#turns.turn,
+      leaderSite: this.#placement.report(),
+    });
+  }
+
+  /** Waits first for a hand-over that an operator has already started. */
+  async #handOverToBest(timeoutMs: number): Promise<void> {
+    if (this.#handover.underWay) await Promise.race([this.#handover.underWay, sleep(timeoutMs)]);
+    const status = this.#loop.status();
+    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, {
+      isPreferred: (member) => this.#placement.isInSite(member),
+      inMaintenance: this.#turns.holder,
+    });
+    if (status.role === 'leader' && target !== undefined) await this.#handover.to(target, timeoutMs);
+  }
+}

@@ -1,0 +1,94 @@
+/** Gives the scheduled backups what they need of a running node. */
+import { settled } from '../server/api/settled.ts';
+import { NodeBackups } from '../services/backups/node-backups.ts';
+import type { LogSource } from '../services/backups/node-shipping.ts';
+import { generationIdOf } from '../shared/contract/cluster/generation.ts';
+import type { NodeParts } from './node-parts.ts';
+import type { LinkFilter } from '../server/peer/link-filter.ts';
+import type { ClientPort } from '../server/clients/client-port.ts';
+import type { ServingGate } from '../server/clients/serving-gate.ts';
+import { snapshotSource } from '../server/clients/snapshot-source.ts';
+import type { CoreLoop } from '../server/loop/core-loop.ts';
+import type { PeerLinks } from '../server/loop/peer-links.ts';
+import { isNoSpace } from '../storage/errors.ts';
+
+const READ_BARRIER_MS = 7000;
+
+interface Running {
+  readonly port: ClientPort;
+  readonly gate: Pick<ServingGate, 'mayAnswer'>;
+  readonly links: Pick<PeerLinks, 'sendCall'>;
+  readonly loop: Pick<CoreLoop, 'status'>;
+  readonly filter: LinkFilter;
+}
+
+/** null: the cluster takes none. */
+export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
+  const { port, loop, filter, links } = running;
+  const { membership, loaded } = parts;
+  const everyMs = loaded.config.backupEveryMs;
+  if (everyMs === undefined) return null;
+  const isReached = (member: number) =>
+    member !== loaded.self.memberSlot &&
+    port.isConnected(member) &&
+    !filter.dropsTo(member) &&
+    !filter.dropsFrom(member);
+  const backups = new NodeBackups({
+    ...parts,
+    everyMs,
+    log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
+    standing: () => {
+      const { role, believedLeader, quorumConnected } = loop.status();
+      const voters = membership.members.filter((member) => member.role === 'voter').map(({ memberSlot }) => memberSlot);
+      return { leads: role === 'leader', hasQuorum: believedLeader !== 0 && quorumConnected, voters };
+    },
+    peers: () => membership.reachable(performance.now()).filter(({ memberSlot }) => isReached(memberSlot)),
+    tell: (to, verification) => links.sendCall(to, { verification }),
+    stateBytes: () => port.machine.held.totalBytes,
+    snapshot: async () => {
+      await port.readBarrier(READ_BARRIER_MS);
+      await settled(port, READ_BARRIER_MS);
+      const { configuration } = membership;
+      return snapshotSource(port.machine, { clusterId: port.clusterId, configuration });
+    },
+  });
+  parts.diskEvents.on('stalled', (_, error) => {
+    if (isNoSpace(error)) backups.onDiskFull();
+  });
+  return backups;
+}
+
+function logSourceOf(
+  { loaded, storage, trimmer, membership }: NodeParts,
+  { port, loop, gate, links }: Running,
+): LogSource {
+  const nowUnixMs = () => port.stamper.unixMs();
+  const applied = async () => {
+    await settled(port, READ_BARRIER_MS);
+    const { appliedUpTo: slot, revision, checksum } = port.machine;
+    return { slot, revision, checksum };
+  };
+  return {
+    generationId: generationIdOf(loaded.config),
+    log: storage,
+    nowUnixMs,
+    tell: (to, shipping) => links.sendCall(to, { shipping }),
+    keep: (wish) => trimmer.keep(wish),
+    keptBytes: () => trimmer.keptBytes,
+    standing: () => {
+      const { role, believedLeader, quorumConnected } = loop.status();
+      const isVoter = membership.members.some(
+        (one) => one.memberSlot === loaded.self.memberSlot && one.role === 'voter',
+      );
+      const isAble = isVoter && believedLeader !== 0 && quorumConnected && gate.mayAnswer() && !port.isStopping;
+      return { leads: role === 'leader', isAble, appliedUpTo: port.machine.appliedUpTo };
+    },
+    isAgreed: () => gate.mayAnswer(),
+    applied,
+    cut: async () => {
+      const untilUnixMs = nowUnixMs();
+      await port.readBarrier(READ_BARRIER_MS);
+      return { ...(await applied()), untilUnixMs };
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/** Connects the comparison with the other nodes to the calls of clients, through the gate that says whether to serve them. */
+import type { NodeParts } from './node-parts.ts';
+import type { ClientPort } from '../server/clients/client-port.ts';
+import { PendingCalls } from '../server/clients/pending.ts';
+import { ServingGate } from '../server/clients/serving-gate.ts';
+import { alarmEvent } from '../server/events/event-text.ts';
+import type { CoreLoop } from '../server/loop/core-loop.ts';
+import type { PeerLinks } from '../server/loop/peer-links.ts';
+import { ReplicaCheck } from '../server/state/replica-check.ts';
+
+/** These are built afterwards, from what `startGate` returns. */
+interface LaterParts {
+  readonly links: () => PeerLinks;
+  readonly loop: () => CoreLoop;
+  readonly port: () => ClientPort;
+}
+
+export function startGate(parts: NodeParts, { links, loop, port }: LaterParts) {
+  const { loaded, recovered, eventLog, audit } = parts;
+  const check: ReplicaCheck = new ReplicaCheck({
+    ...parts,
+    ...recovered,
+    ...loaded.config,
+    self: loaded.self.memberSlot,
+    links,
+    onChange: () => gate.look(),
+    // Nobody may read a state that is known to be wrong.
+    onDiverged: (text) => {
+      eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it stops and builds its state again` }));
+      port().isStopping = true;
+      pending.stop();
+      loop().stop();
+      parts.onStateDiverged(text, audit.agreedContentUpTo);
+    },
+  });
+  const gate: ServingGate = new ServingGate({
+    comparison: check.logs,
+    leaderBallot: () => loop().leaderBallot,
+    onOpen: () => pending.release(port().machine.appliedUpTo),
+    onShut: () => pending.stop(),
+  });
+  const pending: PendingCalls = new PendingCalls({
+    nowMs: () => performance.now(),
+    abandon: (sequence) => loop().submit({ kind: 'abandon', request: port().requestId(sequence) }),
+    onWriteFailed: (reason) => parts.meters.tally.onWriteFailed(reason),
+    mayAnswer: () => gate.mayAnswer(),
+    startRead: (sequence) => loop().submit({ kind: 'read', request: port().requestId(sequence) }),
+  });
+  return { check, gate, pending };
+}

@@ -1,0 +1,268 @@
+/**
+ * Starts a node: everything that happens before it sends its first message, and what is undone when that fails. The
+ * admin socket answers early on, with the start's progress.
+ */
+import { EventEmitter } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { createAdminServer } from '../server/api/admin.ts';
+import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
+import { generationIdOf } from '../shared/contract/cluster/generation.ts';
+import { storageTools } from '../monitoring/hardware/devices/storage-tools.ts';
+import { KERNEL } from '../monitoring/metrics/kernel-files.ts';
+import { SynodNode } from './node.ts';
+import { driveSource } from '../monitoring/hardware/drive-source.ts';
+import { HostWatch } from '../monitoring/hardware/host-watch.ts';
+import type { NodeParts } from './node-parts.ts';
+import { helloOf } from '../server/peer/codec.ts';
+import { Recorder } from '../monitoring/recorder/recorder.ts';
+import { DutiesWatch } from '../server/birth/duties-watch.ts';
+import { AddressWatch } from '../server/events/address-watch.ts';
+import { Alarms } from '../server/events/alarms.ts';
+import type { DiskEvents } from '../server/events/disk-events.ts';
+import { EventLog } from '../server/events/event-log.ts';
+import { KnownDisks } from '../server/members/known-disks.ts';
+import type { LoadedConfig } from '../server/birth/load-config.ts';
+import { Membership } from '../server/members/membership.ts';
+import { LargeWrites } from '../server/state/large-writes.ts';
+import { checkLate } from '../server/state/late-check.ts';
+import { LogNotes } from '../server/state/log-notes.ts';
+import { LogTrimmer } from '../server/state/log-trimmer.ts';
+import { PauseSnapshots } from '../server/state/pause-snapshots.ts';
+import { enterQuarantine } from '../server/state/quarantine.ts';
+import { recoverNode, WholeLogNeededError } from '../server/birth/recover.ts';
+import { StateAudit } from '../server/state/state-audit.ts';
+import { NodeMeters } from '../server/telemetry/sample.ts';
+import { plantSeed, refuseLessThanSeed } from '../server/birth/seed.ts';
+import { type InstalledState, Snapshots } from '../server/state/snapshots.ts';
+import { type EntryDamagedError, isNoSpace, LogClosedError } from '../storage/errors.ts';
+import { dropFetched, newestSnapshotSlot, openSnapshotStore } from '../storage/snapshot-store.ts';
+import { openStorage, type StorageOptions } from '../storage/storage.ts';
+import { noteSuperseded, refuseSuperseded, SupersededError } from '../storage/superseded.ts';
+import type { SystemError } from '../shared/contract/common/system-error.ts';
+
+const FETCH_AGAIN_MS = 1000;
+/** The election, the clients that have waited and the fetch of a peer's snapshot come first. */
+const CHECK_AFTER_MS = 3000;
+
+export interface ProcessHooks {
+  readonly logger: Logger;
+  /** The process must end now: the disk failed. */
+  readonly onDiskFailed: (error: unknown) => void;
+  /** The process must end now and be started again: its state differs from the majority's. */
+  readonly onStateDiverged: (reason: string) => void;
+  /** The process must end now and be started again: a decided entry that a peer needs was damaged since the start. */
+  readonly onEntryDamaged: (error: EntryDamagedError) => void;
+  /** The process must end now, for good: a peer is in a later generation of the cluster. */
+  readonly onSuperseded: (error: SupersededError) => void;
+  /** Receives a description of what the node is doing before it answers calls. */
+  readonly onProgress: (doing: string) => void;
+  /** Called at every tick that the core has processed. */
+  readonly onTicked: () => void;
+  /** The error that the process is ending with. */
+  readonly fatalError?: () => SystemError | undefined;
+  readonly downtime: NodeParts['downtime'];
+}
+
+/** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
+export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
+  try {
+    return await start(loaded, hooks);
+  } catch (error) {
+    if (isNoSpace(error)) await dropFetched(loaded.dataDir).catch(() => undefined);
+    throw error;
+  }
+}
+
+async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
+  const { config, self, dataDir, birthPath } = loaded;
+  const { logger, onDiskFailed } = hooks;
+  await refuseSuperseded(dataDir, generationIdOf(config));
+  const meters = new NodeMeters();
+  const membership = new Membership(firstConfiguration(config.members), {
+    named: loaded.contacts,
+    contacts: config.contacts,
+  });
+  const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
+  const alarms = new Alarms(eventLog);
+  followCertificates(loaded, { alarms, logger });
+  void new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms).follow();
+  const diskEvents: DiskEvents = new EventEmitter();
+  const folder: StorageOptions = {
+    dataDir,
+    birthPath,
+    identity: { clusterId: generationIdOf(config), nodeId: config.nodeId, memberSlot: self.memberSlot },
+    events: {
+      onDurable: (upTo, tookMs) => void diskEvents.emit('durable', upTo, tookMs),
+      onStalled: (isStalled, error) => void diskEvents.emit('stalled', isStalled, error),
+      onFatal: onDiskFailed,
+    },
+  };
+  let storage = await openStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
+  const recorder = new Recorder({ dataDir, logger });
+  await recorder.begin();
+  process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
+  let doing = '';
+  const progress = (text: string) => {
+    doing = text;
+    hooks.onProgress(text);
+  };
+  progress('it reads its data folder');
+  const admin = createAdminServer({
+    socketPath: loaded.adminSocket,
+    doing: () => ({ text: doing, work: meters.work.current }),
+    onFailure: (call, error) => logger.error({ call, err: error }, 'an admin call failed'),
+  });
+  const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger, recorder };
+  let node: SynodNode;
+  try {
+    await admin.listen();
+    const parts = await prepare(first, hooks, progress).catch(async (error: unknown) => {
+      if (!(error instanceof WholeLogNeededError)) throw error;
+      await storage.close();
+      storage = await openStorage(folder);
+      return prepare({ ...first, storage }, hooks, progress);
+    });
+    const drives = { source: driveSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
+    const devices = {
+      dataDir: loaded.dataDir,
+      keptPath: loaded.devicesPath,
+      sources: { ...KERNEL, ask: storageTools() },
+    };
+    node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, devices, recorder, logger }) });
+  } catch (error) {
+    await Promise.all([storage.close(), admin.close()]);
+    throw error;
+  }
+  try {
+    await node.open();
+    return node;
+  } catch (error) {
+    await node.close();
+    throw error;
+  }
+}
+
+/** Begins before the state is read, because a node that waits for a peer's snapshot may need new certificates for that. */
+function followCertificates({ certificates }: LoadedConfig, { alarms, logger }: Pick<NodeParts, 'alarms' | 'logger'>) {
+  const kind = 'certificatesUnusable';
+  certificates.follow({
+    onUsable: (isNew) => {
+      if (isNew) logger.info(certificates.loaded, 'loaded new certificates');
+      alarms.clear({ kind, text: 'its certificate files are usable again' });
+    },
+    onUnusable: (reason) =>
+      alarms.raise({ kind, text: `it could not start again, so renew its certificates: ${reason}` }),
+  });
+}
+
+/** The parts that exist before the node's state is read. */
+type FirstParts = Pick<
+  NodeParts,
+  | 'loaded'
+  | 'storage'
+  | 'diskEvents'
+  | 'meters'
+  | 'membership'
+  | 'eventLog'
+  | 'alarms'
+  | 'admin'
+  | 'logger'
+  | 'recorder'
+>;
+
+/** Reads the node's state and builds everything that the running node consists of. */
+async function prepare(
+  first: FirstParts,
+  hooks: ProcessHooks,
+  progress: (doing: string) => void,
+): Promise<Omit<NodeParts, 'host'>> {
+  const { loaded, storage, diskEvents, membership, alarms, logger } = first;
+  const { config, self, dataDir } = loaded;
+  const { onEntryDamaged, onTicked, downtime } = hooks;
+  const clusterId = generationIdOf(config);
+  const onSynced = (tookMs: number) => first.meters.snapshotSyncs.record(tookMs);
+  const store = await openSnapshotStore({ dataDir, clusterId, onSynced });
+  diskEvents.on('stalled', (_, error) => {
+    if (isNoSpace(error))
+      store.makeRoom().catch((cause: unknown) => logger.error({ err: cause }, 'no room could be made'));
+  });
+  const audit = new StateAudit(self.memberSlot);
+  const { incarnation } = storage.superblock;
+  const hello = helloOf(self, { clusterId, incarnation, log: storage });
+  const disks = await KnownDisks.open(dataDir, (error) =>
+    logger.error({ err: error }, 'the note of the others’ disks is in trouble'),
+  );
+  const { work } = first.meters;
+  const trimmer = new LogTrimmer(storage, config.snapshotRule);
+  const snapshots = new Snapshots({
+    work,
+    store,
+    hello,
+    tls: loaded.peerTls,
+    rule: config.snapshotRule ?? undefined,
+    logger,
+    recorder: first.recorder,
+    peers: () => membership.reachable(performance.now()),
+    audit,
+    alarms,
+    trim: (slot) => trimmer.trim(slot),
+  });
+  await plantSeed({ loaded, storage, store, work, onProgress: progress });
+  const logNotes = new LogNotes(dataDir, logger);
+  const recovered = await recoverNode({
+    logNotes,
+    work,
+    loaded,
+    storage,
+    store,
+    snapshots,
+    logger,
+    fetch: (minSlot) => fetchUntilDone(snapshots, minSlot, progress),
+    onProgress: progress,
+  });
+  work.current = null;
+  refuseLessThanSeed(loaded.seed, recovered.machine.appliedUpTo);
+  membership.change(
+    { configuration: recovered.configuration, fromSlot: recovered.configurationFrom },
+    performance.now(),
+  );
+  const onStateDiverged = (reason: string, trustedUpTo: Slot) => {
+    // Without the note the next start rebuilds the state all the same, but trusts more of what is on this disk.
+    const end = () => hooks.onStateDiverged(reason);
+    void enterQuarantine(dataDir, { reason, trustedUpTo }).then(end, end);
+  };
+  const onSuperseded = (generationId: string) => {
+    // Without the note the node can be started again, and then stands down when it next meets that peer.
+    const end = () => hooks.onSuperseded(new SupersededError(generationId));
+    void noteSuperseded(dataDir, generationId).then(end, end);
+  };
+  const { newestSlot } = snapshots;
+  const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false }).then(() => snapshots.fetchEnded());
+  if (newestSlot > 0)
+    void checkLate(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
+      (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),
+    );
+  const largeWrites = new LargeWrites(dataDir, logger);
+  largeWrites.look(recovered.machine);
+  const duties = new DutiesWatch(loaded.dutiesPath, logger);
+  void duties.start();
+  const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
+  const pauses = new PauseSnapshots(storage);
+  const notes = { disks, largeWrites, logNotes, trimmer };
+  return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
+}
+
+/** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */
+async function fetchUntilDone(
+  snapshots: Snapshots,
+  minSlot: Slot,
+  onTrouble: (text: string) => void,
+): Promise<InstalledState> {
+  for (;;) {
+    const state = await snapshots.fetch({ first: 0, minSlot, begunFrom: minSlot, onTrouble });
+    if (state !== null) return state;
+    await sleep(FETCH_AGAIN_MS);
+  }
+}

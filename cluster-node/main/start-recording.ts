@@ -1,0 +1,26 @@
+/** Gives the flight recorder a running node's events and samples. */
+import { stampOf } from '../server/api/inspection/stamps.ts';
+import type { NodePort } from '../server/api/port.ts';
+import type { NodeParts } from './node-parts.ts';
+import { DeletionWatch } from '../monitoring/recorder/deletion-watch.ts';
+import { RecorderSampler, type SamplerParts } from '../monitoring/recorder/sampler.ts';
+
+interface Running {
+  readonly boot: number;
+  readonly port: Pick<NodePort, 'machine'>;
+}
+
+export function startRecording(parts: NodeParts, { boot, port }: Running, look: SamplerParts['look']): RecorderSampler {
+  const { recorder, eventLog, meters, loaded } = parts;
+  eventLog.follow((event) => {
+    // The recorder stamps each line itself.
+    const { atUnixMs: _, ...told } = event;
+    recorder.event({ ...told, boot });
+  });
+  const deletions = new DeletionWatch((revision) => stampOf(port, revision));
+  const events: SamplerParts['events'] = (nowMs) => {
+    const found = deletions.observe(port.machine, nowMs);
+    return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
+  };
+  return new RecorderSampler({ ...parts, tally: meters.tally, look, events, self: loaded.self.memberSlot });
+}

@@ -1,0 +1,170 @@
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Card, Devices } from '../../../shared/contract/host/devices.ts';
+import { networkReasons, storageReasons } from '../../../shared/judgement/device-troubles.ts';
+import { countersOfMount, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
+import { parseDiskCounters, parseMemory } from '../../metrics/proc.ts';
+import type { Sources } from './chain.ts';
+import { readDevices } from './read-devices.ts';
+import { accepted, withMemory } from './with-memory.ts';
+
+type Edit = (capture: string) => string;
+const DATA = '/srv/data/synod';
+const withoutTools: Edit = (text) => text.replaceAll(/^\/(dmsetup|zpool|btrfs):.*\n/gm, '');
+
+function kernel(name: string, edit: Edit = (text) => text): Sources {
+  const root = mkdtempSync(join(tmpdir(), 'synod-kernel-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const capture = edit(readFileSync(join(import.meta.dirname, 'captures', `${name}.txt`), 'utf8'));
+  // A device's number in a path has a colon too.
+  for (const [, path = '', line] of capture.matchAll(
+    /^(\/(?:sys\/dev\/block\/\d+:|run\/udev\/data\/b\d+:)?[^:\n]+):(.*\n)/gm,
+  )) {
+    mkdirSync(dirname(root + path), { recursive: true });
+    appendFileSync(root + path, line ?? '');
+  }
+  const ask = (tool: string) => readFile(join(root, tool), 'utf8').catch(() => '');
+  return { sys: `${root}/sys`, proc: `${root}/proc`, run: `${root}/run`, ask };
+}
+
+/** What a node knows after it has read these, in turn. */
+async function after(...kernels: Sources[]): Promise<Devices> {
+  let known: Devices | null = null;
+  for (const one of kernels) known = withMemory(await readDevices(DATA, one), known, 0);
+  return known!;
+}
+
+const said = async (...kernels: Sources[]) =>
+  storageReasons((await after(...kernels)).layers)
+    .map(({ level, subject, text }) => `${level} ${subject}: ${text}`)
+    .join('\n');
+const shape = ({ layers }: Devices) => layers.map(({ depth, kind, serial }) => `${depth}${serial ?? kind}`).join(' ');
+
+describe.each([
+  ['md', 'array md0', '0fileSystem 1btrfs 2luks 3md 4partition 5mdA 4partition 5mdB'],
+  ['lvm', 'LVM volume vg-1/data', '0fileSystem 1lvm 2lvm 3lvmA 2lvm 3lvmB'],
+  ['btrfs', 'btrfs data', '0fileSystem 1btrfs 2btrfsA 2btrfsB'],
+  ['zfs', 'ZFS pool tank', '0fileSystem 1pool 2vdev 3partition 4zfsA 3partition 4zfsB'],
+])('a mirror of %s', (name, subject, chain) => {
+  const lost = (state: string) =>
+    new RegExp(
+      `^bad ${subject}: It lies under the data, and is ${state}\\. The drive that was \\w+ \\(QEMU HARDDISK, serial number ${name}A\\) is missing\\.$`,
+    );
+
+  it('is followed down to its drives', async () => {
+    const devices = await after(kernel(`${name}-sound`));
+    expect(shape(devices)).toBe(chain);
+    expect(devices.layers.filter(({ state }) => state !== 'online')).toEqual([]);
+  });
+
+  it('names the pulled drive until the rebuild is done', async () => {
+    const [sound, pulled, rebuilding] = [
+      kernel(`${name}-sound`),
+      kernel(`${name}-pulled`),
+      kernel(`${name}-rebuilding`),
+    ];
+    expect(await said(sound, pulled)).toMatch(lost('degraded'));
+    expect(await after(sound, pulled, pulled)).toEqual(await after(sound, pulled));
+    expect(await said(sound, pulled, rebuilding, rebuilding)).toMatch(lost('being rebuilt, [\\d.]+ % done'));
+    expect(await said(sound, pulled, rebuilding, sound)).toBe('');
+  });
+
+  it('is found degraded without root, and by a node that never saw it whole', async () => {
+    expect(await said(kernel(`${name}-sound`, withoutTools), kernel(`${name}-pulled`, withoutTools))).toMatch(
+      lost('degraded'),
+    );
+    expect(await said(kernel(`${name}-pulled`))).toContain(`bad ${subject}`);
+  });
+
+  it('has counters for its charts', async () => {
+    const roots = kernel(`${name}-sound`);
+    const mount = (await mountAt(DATA, roots))!;
+    const all = parseDiskCounters(readFileSync(`${roots.proc}/diskstats`, 'utf8'));
+    expect(countersOfMount(all, mount, await devicesOfMount(mount, roots))?.writes).toBeGreaterThan(0);
+  });
+});
+
+it('names the drive under a leg that has failed in its place, also when dmsetup stops answering', async () => {
+  const [failed, silent] = [
+    kernel('lvm-sound', (text) => text.replace(' AA ', ' AD ')),
+    kernel('lvm-sound', withoutTools),
+  ];
+  expect(await said(failed)).toMatch(/degraded\. The drive \w+ \(.*lvmB\) has failed\.$/);
+  expect(await said(failed, silent, silent)).toContain('degraded');
+  expect(await said(kernel('lvm-rebuilding'), kernel('lvm-rebuilding', withoutTools))).toContain('being rebuilt');
+  expect((await after(silent)).layers[1]).toMatchObject({ state: 'unknown' });
+});
+
+it('only warns of the first synchronisation of a mirror', async () => {
+  expect(await said(kernel('lvm-sound', (text) => text.replace(/ AA \d+/, ' aa 0')))).toMatch(
+    /^warn .*synchronised, 0 % done\.$/,
+  );
+});
+
+it("calls a controller's volume unknown, and nothing missing where the kernel shows no devices", async () => {
+  const states = async (edit: Edit) => (await after(kernel('lvm-sound', edit))).layers.map(({ state }) => state);
+  expect((await states((text) => text.replaceAll('QEMU HARDDISK', 'PERC H730P Mini'))).at(-1)).toBe('unknown');
+  expect(await states((text) => text.replaceAll(/^\/sys.*\n/gm, ''))).toEqual(['unknown']);
+});
+
+it('misses a path that multipathd has dropped', async () => {
+  const [sound, pulled] = [kernel('multipath-sound'), kernel('multipath-pulled')];
+  expect(await said(sound, pulled, pulled)).toMatch(/^bad multipath device mpatha: .*degraded/);
+  expect(await said(sound, pulled, sound)).toBe('');
+});
+
+it("counts ZFS' cache above its minimum as available memory", () => {
+  const { proc } = kernel('zfs-sound', (text) =>
+    text.replace(/(:size +4 +)\d+/, '$15120').replace(/(:c_min +4 +)\d+/, '$11024'),
+  );
+  const arcstats = readFileSync(`${proc}/spl/kstat/zfs/arcstats`, 'utf8');
+  expect(parseMemory('MemTotal: 9 kB\nMemAvailable: 1 kB', arcstats).availableBytes).toBe(5120);
+});
+
+describe('network cards', () => {
+  const card: Card = { name: 'eth1', link: 'up', bond: 'bond0', speed: 1000, bestSpeed: 1000, errors: 500 };
+  /** The readings are four minutes apart. */
+  function judged(...readings: Partial<Card>[][]): string[] {
+    const all = readings.map(
+      (cards): Devices => ({ dataDir: DATA, layers: [], cards: cards.map((one) => ({ ...card, ...one })) }),
+    );
+    return networkReasons(all.reduce((before, now, at) => withMemory(now, before, at * 240_000)).cards).map(
+      ({ text }) => text,
+    );
+  }
+
+  it('finds a pulled cable', async () => {
+    expect(networkReasons((await after(kernel('bond-pulled'))).cards)).toMatchObject([
+      { level: 'bad', subject: 'bond bond0', text: 'It has 1 of its 2 links: eth1 has no link.' },
+    ]);
+  });
+
+  it('ends the finding for a cable whose absence was accepted', async () => {
+    const pulled = await after(kernel('bond-pulled'));
+    expect(networkReasons(withMemory(pulled, accepted(pulled), 0).cards)).toEqual([]);
+  });
+
+  it('misses a card that has left its bond, until another has its place', () => {
+    expect(judged([{}, { name: 'eth2' }], [{}], [{}])).toEqual(['It has 1 of its 2 links: eth2 has left it.']);
+    expect(judged([{}, { name: 'eth2' }], [{}], [{}, { name: 'eth3' }])).toEqual([]);
+  });
+
+  it('remembers a speed while the link is down', () => {
+    expect(judged([{}], [{ link: 'down', speed: null }], [{ speed: 100 }])).toEqual([
+      'It runs at 100 Mbit/s, and had 1 Gbit/s before.',
+    ]);
+  });
+
+  it('warns of errors only while they rise', () => {
+    const counted = (...counts: number[]) => judged(...counts.map((errors) => [{ errors }])).length;
+    expect([
+      counted(500, 509),
+      counted(500, 505, 510, 510),
+      counted(500, 510, 510, 510, 510),
+      counted(500, 20),
+    ]).toEqual([0, 1, 0, 0]);
+  });
+});

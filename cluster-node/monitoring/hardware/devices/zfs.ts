@@ -1,0 +1,70 @@
+/** A ZFS pool's state: from `zpool status` (zpoolconcepts(7)), or else from the one word that /proc has. */
+import type { Layer } from '../../../shared/contract/host/devices.ts';
+import { inTurn, kernelText } from '../../metrics/kernel-files.ts';
+import { devicesOfMount, kernelNameOf, poolOf } from '../../metrics/mount-devices.ts';
+import type { Mount } from '../../metrics/proc.ts';
+import { blockChain } from './block-devices.ts';
+import { type Chain, chainOf, lacksDrive, missingDrive, type Sources, withState } from './chain.ts';
+
+/** A line of the status' table. */
+interface Row {
+  readonly indent: number;
+  readonly name: string;
+  readonly state: Layer['state'];
+}
+
+export async function poolChain(mount: Mount, sources: Sources): Promise<Chain> {
+  const name = poolOf(mount);
+  const status = (await sources.ask('zpool')).split(/^ +pool: /m).find((one) => one.startsWith(`${name}\n`)) ?? '';
+  const rows = rowsIn(status);
+  const members =
+    rows.length > 0
+      ? await chainsOf(rows.slice(1), sources)
+      : await inTurn(await devicesOfMount(mount, sources), (device) => blockChain(device, sources));
+  const word = /^ state: (\w+)/m.exec(status)?.[1] ?? (await kernelText(`${sources.proc}/spl/kstat/zfs/${name}/state`));
+  const pool = { kind: 'pool', name } as const;
+  if (word === '') return chainOf({ ...pool, state: 'unknown', why: '`zpool status` gave no answer' }, members);
+  const state =
+    word === 'ONLINE' && members.some(lacksDrive)
+      ? 'degraded'
+      : stateOf(
+          word,
+          rows.some((row) => row.state === 'errors'),
+        );
+  if (state === 'failed' || !/scan: resilver.* in progress/.test(status)) return chainOf({ ...pool, state }, members);
+  const progressRatio = Number(/([\d.]+)% done/.exec(status)?.[1] ?? 0) / 100;
+  return chainOf({ ...pool, state: state === 'degraded' ? 'rebuilding' : 'syncing', progressRatio }, members);
+}
+
+/** Caches and idle spares hold no data that could be lost, and come last. */
+function rowsIn(status: string): Row[] {
+  const [table = ''] = status.split(/^\t(?:cache|spares)\s*$/m);
+  return [...table.matchAll(/^\t( *)(\S.*?) +([A-Z]+) +(\d\S* +\d\S* +\d\S*)/gm)].map(
+    ([, spaces = '', name = '', word = '', counters = '']) => ({
+      indent: spaces.length,
+      name,
+      state: stateOf(word, /[1-9]/.test(counters)),
+    }),
+  );
+}
+
+function stateOf(word: string, hasErrors: boolean): Layer['state'] {
+  if (word === 'ONLINE') return hasErrors ? 'errors' : 'online';
+  return word === 'DEGRADED' ? 'degraded' : 'failed';
+}
+
+function chainsOf(rows: readonly Row[], sources: Sources): Promise<Chain[]> {
+  const tops = rows.filter(({ indent }) => indent === rows[0]?.indent);
+  return inTurn(tops, async (row) => {
+    const next = tops[tops.indexOf(row) + 1];
+    const below = rows.slice(rows.indexOf(row) + 1, next && rows.indexOf(next));
+    const { name, state } = row;
+    if (below.length > 0) return chainOf({ kind: 'vdev', name, state }, await chainsOf(below, sources));
+    // A drive that was not found at import has only its GUID.
+    if (/^\d+$/.test(name)) return missingDrive(name);
+    if (!name.startsWith('/dev/')) return chainOf({ kind: 'other', name, state });
+    // A drive with too many errors is called degraded.
+    const own = state === 'degraded' ? 'failed' : state;
+    return withState(await blockChain(await kernelNameOf(name, sources), sources), own === 'online' ? undefined : own);
+  });
+}

@@ -1,0 +1,100 @@
+/** Follows the readings of a host's drives, and keeps what is known of them over restarts. */
+import { readFile } from 'node:fs/promises';
+import type { DriveBaseline } from '../../shared/contract/host/hardware.ts';
+import { DRIVES_FRESH_MS, type DriveReading, type HostReport } from '../../shared/contract/host/host-report.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import type { HostReason } from '../../shared/judgement/host-troubles.ts';
+import { writeFileDurably } from '../../storage/files.ts';
+import type { DriveSource } from './drive-source.ts';
+import { afterAccepting, afterReading, driveReasons, type KnownDrive, keptDrivesSchema } from './known-drives.ts';
+
+export interface DriveWatchParts {
+  readonly source: DriveSource | null;
+  readonly keptPath: string;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+}
+
+export class DriveWatch {
+  reasons: readonly HostReason[] = [];
+  readonly #parts: DriveWatchParts;
+  readonly #loaded: Promise<void>;
+  #known: readonly KnownDrive[] = [];
+  #reading: DriveReading | null = null;
+  #newsAtMs: number;
+  #writing: Promise<void> | null = null;
+
+  constructor(parts: DriveWatchParts) {
+    this.#parts = parts;
+    this.#newsAtMs = parts.nowMs();
+    this.#loaded = readFile(parts.keptPath, 'utf8')
+      .then((text) => this.#know(keptDrivesSchema.parse(JSON.parse(text)).drives))
+      // Without a usable file, the next reading is the baseline.
+      .catch(() => undefined);
+  }
+
+  /** Rejects if the source does. */
+  async look(): Promise<void> {
+    await this.#loaded;
+    const reading = await this.#parts.source?.read();
+    if (reading === undefined || reading.atUnixMs === this.#reading?.atUnixMs) return;
+    this.#reading = reading;
+    this.#newsAtMs = this.#parts.nowMs();
+    this.#know(afterReading(this.#known, reading));
+    // Findings must not wait for a disk that may be the sick one. The next reading tries again.
+    if (this.#known.length > 0 && this.#writing === null) this.#keep().catch(() => undefined);
+  }
+
+  /** Rejects if the new baselines cannot be written. */
+  async accept(seen: Readonly<Record<string, DriveBaseline>>): Promise<void> {
+    await this.#loaded;
+    this.#know(afterAccepting(this.#known, seen, Date.now()));
+    while (this.#writing !== null) await this.#writing.catch(() => undefined);
+    await this.#keep();
+  }
+
+  /** So that one loss is one alert. The drive keeps its baseline, in case it comes back. */
+  noteLostByArray(serial: string): void {
+    const lost = this.#known.find(({ drive }) => drive.serial === serial);
+    if (lost === undefined || lost.isLostByArray) return;
+    this.#know(this.#known.map((one) => (one === lost ? { ...one, isLostByArray: true } : one)));
+    if (this.#writing === null) this.#keep().catch(() => undefined);
+  }
+
+  /** The drives that have answered lately. */
+  get fresh(): DriveReading['found'] {
+    return this.#isStale ? [] : (this.#reading?.found.filter(({ unknown }) => unknown === null) ?? []);
+  }
+
+  get report(): HostReport['smart'] {
+    return {
+      readAtUnixMs: this.#reading?.atUnixMs ?? null,
+      drives: this.fresh.length,
+      unknown: this.#whyUnknown(),
+      isOverdue: this.#parts.source?.kind === 'timer' && this.#isStale,
+    };
+  }
+
+  get #isStale(): boolean {
+    return this.#parts.nowMs() - this.#newsAtMs > DRIVES_FRESH_MS;
+  }
+
+  #whyUnknown(): string | null {
+    if (this.#parts.source === null) return 'only root can read SMART, and only the system place has a timer for that';
+    if (this.#isStale) return `there was no reading for more than ${formatDuration(DRIVES_FRESH_MS)}`;
+    if (this.#reading === null) return 'there was no reading yet';
+    const unread = this.#reading.found.find(({ unknown }) => unknown !== null);
+    return this.#reading.unknown ?? (unread ? `${unread.device}: ${unread.unknown}` : null);
+  }
+
+  #know(known: readonly KnownDrive[]): void {
+    this.#known = known;
+    this.reasons = known.flatMap(driveReasons);
+  }
+
+  #keep(): Promise<void> {
+    const text = JSON.stringify({ formatVersion: 1, drives: this.#known });
+    this.#writing = writeFileDurably(this.#parts.keptPath, Buffer.from(text)).finally(() => (this.#writing = null));
+    return this.#writing;
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Judges a node's host by the console's rules, for alerts, metrics and the flight record. The node never waits for a
+ * reading, and one that hangs holds up no other.
+ */
+import type { Logger } from 'pino';
+import { DEVICES_EVERY_MS } from '../../shared/contract/host/devices.ts';
+import type { Hardware } from '../../shared/contract/host/hardware.ts';
+import { FINDING_AGAIN_MS, type HostFinding, type HostReport } from '../../shared/contract/host/host-report.ts';
+import { drivesAtFault } from '../../shared/judgement/device-troubles.ts';
+import {
+  type HostReason,
+  heatReasons,
+  memoryErrorReasons,
+  raidReasons,
+  spaceReasons,
+} from '../../shared/judgement/host-troubles.ts';
+import type { HostFigures } from '../recorder/host-figures.ts';
+import type { Recorder } from '../recorder/recorder.ts';
+import { DeviceWatch, type DeviceWatchParts } from './devices/device-watch.ts';
+import { DriveWatch, type DriveWatchParts } from './drive-watch.ts';
+import { readCounters, readSensors } from './hardware.ts';
+
+export interface HostWatchParts extends DriveWatchParts {
+  readonly recorder: Pick<Recorder, 'event'> & { readonly host: Pick<HostFigures, 'space' | 'isBusy'> };
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly devices: DeviceWatchParts;
+}
+
+const JUDGE_MS = 1000;
+const COUNTERS_MS = 5000;
+/** Reading a sensor may send a command to a drive. */
+const SENSORS_MS = 30_000;
+const MOST_FINDINGS = 16;
+const MOST_REASONS = 3;
+const UNREAD = { found: [], unknown: 'not read yet' };
+
+export class HostWatch {
+  readonly drives: DriveWatch;
+  readonly devices: DeviceWatch;
+  readonly hardware: Hardware = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
+  readonly #parts: HostWatchParts;
+  readonly #jobs: { readonly everyMs: number; readonly run: () => Promise<unknown>; dueAtMs: number }[];
+  /** Keyed by subject. */
+  readonly #recorded = new Map<string, { readonly finding: HostFinding; readonly atMs: number }>();
+  #findings: HostFinding[] = [];
+  #judgeAtMs = 0;
+
+  constructor(parts: HostWatchParts) {
+    this.#parts = parts;
+    this.drives = new DriveWatch(parts);
+    this.devices = new DeviceWatch(parts.devices);
+    this.#jobs = [
+      { everyMs: DEVICES_EVERY_MS, run: () => this.devices.look() },
+      {
+        everyMs: COUNTERS_MS,
+        run: async () => Object.assign(this.hardware, await readCounters(parts.devices.sources)),
+      },
+      { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(parts.devices.sources)) },
+      { everyMs: parts.source?.everyMs ?? Infinity, run: () => this.drives.look() },
+    ].map((job) => ({ ...job, dueAtMs: 0 }));
+  }
+
+  get space(): HostFigures['space'] {
+    return this.#parts.recorder.host.space;
+  }
+
+  get report(): HostReport {
+    return {
+      findings: this.#findings,
+      smart: this.drives.report,
+      ...(this.#parts.recorder.host.isBusy && { isBusy: true }),
+    };
+  }
+
+  /** Resolves when the readings that it has begun are judged. Never rejects. */
+  async tick(): Promise<void> {
+    const nowMs = this.#parts.nowMs();
+    if (nowMs < this.#judgeAtMs) return;
+    this.#judgeAtMs = nowMs + JUDGE_MS;
+    const due = this.#jobs.filter(({ dueAtMs }) => nowMs >= dueAtMs);
+    // Readings that keep failing are reported as missing.
+    await Promise.allSettled(
+      due.map((job) => {
+        job.dueAtMs = Infinity;
+        return job.run().finally(() => (job.dueAtMs = nowMs + job.everyMs));
+      }),
+    );
+    this.#judge();
+  }
+
+  async acceptDrives(seen: Parameters<DriveWatch['accept']>[0]): Promise<HostReport> {
+    await Promise.all([this.drives.accept(seen), this.devices.accept()]);
+    this.#judge();
+    return this.report;
+  }
+
+  #judge(): void {
+    const { hardware, space } = this;
+    const { devices, reasons } = this.devices;
+    const layers = devices?.layers ?? [];
+    for (const { serial, state } of drivesAtFault(layers))
+      if (serial && state !== 'errors') this.drives.noteLostByArray(serial);
+    this.#findings = [
+      ...findingsOf('space', space === null ? [] : spaceReasons(space)),
+      ...findingsOf('array', [...reasons.storage, ...raidReasons(hardware, layers)]),
+      ...findingsOf('network', reasons.network),
+      ...findingsOf('memory', memoryErrorReasons(hardware)),
+      ...findingsOf('temperature', heatReasons(hardware)),
+      ...findingsOf('drive', this.drives.reasons),
+    ]
+      .sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
+      .slice(0, MOST_FINDINGS);
+    this.#record(this.#parts.nowMs());
+  }
+
+  #record(nowMs: number): void {
+    const { recorder, logger } = this.#parts;
+    for (const [subject, { finding, atMs }] of this.#recorded) {
+      if (this.#findings.some((one) => one.subject === subject)) continue;
+      // A figure that swings around a limit must not flood the record.
+      if (finding.part === 'space' && nowMs - atMs < FINDING_AGAIN_MS.bad) continue;
+      this.#recorded.delete(subject);
+      const text = `no longer finds a problem with ${subject}`;
+      recorder.event({ kind: 'hostMended', finding, text });
+      logger.info({ event: 'hostMended' }, text);
+    }
+    for (const finding of this.#findings) {
+      const before = this.#recorded.get(finding.subject);
+      const isNews = before?.finding.level !== finding.level;
+      if (!isNews && nowMs - before.atMs < FINDING_AGAIN_MS[finding.level]) continue;
+      this.#recorded.set(finding.subject, { finding, atMs: nowMs });
+      const text = `finds a problem with ${finding.subject}: ${finding.text}`;
+      recorder.event({ kind: 'hostFinding', finding, text });
+      if (isNews) logger[finding.level === 'bad' ? 'warn' : 'info']({ event: 'hostFinding' }, text);
+    }
+  }
+}
+
+/** One for each subject, of its worst reasons. */
+function findingsOf(part: HostFinding['part'], reasons: readonly HostReason[]): HostFinding[] {
+  return [...Map.groupBy(reasons, ({ subject }) => subject)].map(([subject, all]) => {
+    const level = all.some((one) => one.level === 'bad') ? 'bad' : 'warn';
+    const worst = all.filter((one) => one.level === level).slice(0, MOST_REASONS);
+    const joined = (field: 'text' | 'nextStep') => [...new Set(worst.map((one) => one[field]))].join(' ');
+    return { part, level, subject, text: joined('text'), nextStep: joined('nextStep') };
+  });
+}

@@ -1,0 +1,90 @@
+/**
+ * What a node remembers of its host's drives. A drive that no longer answers is bad, because that is
+ * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence. Pure.
+ */
+import * as z from 'zod';
+import {
+  type Drive,
+  type DriveBaseline,
+  driveBaselineSchema,
+  driveSchema,
+} from '../../shared/contract/host/hardware.ts';
+import type { DriveReading } from '../../shared/contract/host/host-report.ts';
+import { isRaidVolume } from '../../shared/formats/smartctl.ts';
+import { baselineOf, identityOf, judgeDrive, nameOf } from '../../shared/judgement/drive-verdict.ts';
+import type { HostReason } from '../../shared/judgement/host-troubles.ts';
+
+const knownDriveSchema = z.object({
+  /** Its last answer. */
+  drive: driveSchema,
+  baseline: driveBaselineSchema,
+  /** It gave no answer at the last reading, and did not sleep. */
+  isSilent: z.boolean(),
+  /** It was silent in a reading that reached all drives. Missing in files before 0.4.0. */
+  isGone: z.boolean().optional(),
+  /** Its array has reported its loss since its last answer, and does so until it is replaced. */
+  isLostByArray: z.boolean().optional(),
+});
+export type KnownDrive = z.infer<typeof knownDriveSchema>;
+
+export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
+
+const MOST_KNOWN = 128;
+
+export function afterReading(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
+  const { found, atUnixMs } = reading;
+  const before = new Map(known.map((one) => [identityOf(one.drive), one]));
+  const answering = found.filter(({ unknown }) => unknown === null);
+  const present = answering.map((drive) => ({
+    drive,
+    baseline: before.get(identityOf(drive))?.baseline ?? baselineOf(drive, atUnixMs),
+    isSilent: false,
+  }));
+  // After a boot, another known drive may have the name of a dead one.
+  const succeeds = (now: Drive, then: Drive) =>
+    identityOf(now) === identityOf(then) || (isAtSamePlace(now, then) && !before.has(identityOf(now)));
+  const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
+  const absent = known
+    .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
+    // Releases before 0.4.0 took volumes for drives.
+    .filter(({ drive }) => !isRaidVolume(drive))
+    .map((one) => {
+      const isSilent = !sleeps(one.drive);
+      // One that is still listed may just be busy.
+      const isSure = reading.unknown === null && (one.isSilent || !found.some((now) => isAtSamePlace(now, one.drive)));
+      return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
+    });
+  return [...present, ...absent].slice(0, MOST_KNOWN);
+}
+
+/** `seen`: the values that the operator has seen, by `identityOf`. They may be newer or older than the node's. */
+export function afterAccepting(
+  known: readonly KnownDrive[],
+  seen: Readonly<Record<string, DriveBaseline>>,
+  atUnixMs: number,
+): KnownDrive[] {
+  return known
+    .filter(({ isSilent }) => !isSilent)
+    .map((one) => {
+      const theirs = seen[identityOf(one.drive)]?.values ?? {};
+      const values = one.drive.attributes.map(({ key, value }) => [key, Math.max(value, theirs[key] ?? 0)] as const);
+      return { ...one, baseline: { atUnixMs, values: Object.fromEntries(values) } };
+    });
+}
+
+export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray }: KnownDrive): readonly HostReason[] {
+  const { reasons } = judgeDrive(drive, baseline);
+  if (!isSilent) return reasons;
+  const bad = reasons.find(({ level }) => level === 'bad');
+  if (isLostByArray || (bad === undefined && !isGone)) return [];
+  const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
+  const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
+  const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
+  return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
+}
+
+/** Behind a controller, the number in the type tells drives apart. */
+function isAtSamePlace(one: Drive, other: Drive): boolean {
+  const numberOf = ({ type }: Drive) => type.split(',').slice(1).join();
+  return one.device === other.device && numberOf(one) === numberOf(other);
+}

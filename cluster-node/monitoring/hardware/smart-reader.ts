@@ -1,0 +1,183 @@
+/**
+ * Queries each drive of the host once with smartctl, and finds drives behind RAID controllers by trying the matching
+ * types. Sleeping drives are not woken. Each query has a timeout, and so does the whole run.
+ */
+import { execFile } from 'node:child_process';
+import { access, readdir, readFile } from 'node:fs/promises';
+import type { Drive, Drives } from '../../shared/contract/host/hardware.ts';
+import {
+  type DriveAddress,
+  isRaidVolume,
+  parseDrive,
+  parseScan,
+  smartctlQuestion,
+} from '../../shared/formats/smartctl.ts';
+import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } from './controllers.ts';
+
+const QUESTION_MS = 10_000;
+const ALL_MS = 90_000;
+const MOST_DRIVES = 64;
+/** A controller's drive numbers may have gaps; stop after this many empty ones in a row. */
+const EMPTY_IN_A_ROW = 4;
+const OUTPUT_BYTES_AT_MOST = 1 << 20;
+
+export const NO_SMARTCTL = 'smartctl is not installed there (package smartmontools)';
+
+/** Standard output of smartctl with these arguments, whatever its exit code; null: there is no smartctl. */
+export type RunSmartctl = (args: readonly string[]) => Promise<string | null>;
+
+interface Disk {
+  readonly name: string;
+  readonly vendor: string;
+  readonly model: string;
+}
+
+export interface SmartParts {
+  readonly run: RunSmartctl;
+  /** Disks as the kernel lists them: name, vendor, model. */
+  readonly disks: () => Promise<readonly Disk[]>;
+  readonly controllers: () => Promise<readonly BehindController[]>;
+  readonly nowMs: () => number;
+}
+
+export const realParts: SmartParts = {
+  run: runSmartctl,
+  disks: () => disksIn('/sys'),
+  controllers: () => controllersIn('/sys'),
+  nowMs: () => performance.now(),
+};
+
+export async function readDrives(parts: SmartParts = realParts): Promise<Drives> {
+  const endMs = parts.nowMs() + ALL_MS;
+  const scan = await parts.run(['--json', '--scan-open']);
+  if (scan === null) return { found: [], unknown: NO_SMARTCTL };
+  const found: Drive[] = [];
+  const isOver = () => found.length >= MOST_DRIVES || parts.nowMs() >= endMs;
+  const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
+  // Volumes of these controllers report nothing; their drives are queried through the controller.
+  const elsewhere = new Set(disks.filter(isAskedElsewhere).map(({ name }) => `/dev/${name}`));
+  const scanned = parseScan(scan).filter(({ device }) => !elsewhere.has(device));
+  for (const address of scanned) {
+    if (isOver()) break;
+    const drive = await ask(parts, address);
+    found.push(...(isRaidVolume(drive) ? await drivesOfVolume(parts, { volume: drive, scanned }, isOver) : [drive]));
+  }
+  for (const { device, types } of controllers)
+    for (const numbered of types) found.push(...(await askBehind(parts, { device, types: numbered }, isOver)));
+  const known = new Set(scanned.map(({ device }) => device));
+  const hasNumbered = scanned.some(({ type }) => /,\d/.test(type));
+  for (const disk of disks) {
+    const device = `/dev/${disk.name}`;
+    // A scanned controller has already listed its drives; its volume is not a drive.
+    const isShown = known.has(device) || known.has(controllerOf(device)) || (isVolume(disk) && hasNumbered);
+    if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(parts, disk, isOver)));
+  }
+  const drives = onceEach(found);
+  const late = parts.nowMs() >= endMs ? 'not all drives answered in time' : null;
+  return {
+    found: drives,
+    unknown: late ?? (drives.length === 0 ? 'no drive was found that smartctl could ask' : null),
+  };
+}
+
+/** "/dev/nvme0" of "/dev/nvme0n1": smartctl finds the controller, and the kernel's disk is a namespace of it. */
+function controllerOf(device: string): string {
+  return device.replace(/^(\/dev\/nvme\d+)n\d+$/, '$1');
+}
+
+/** A drive that is reached by two paths has two names. */
+function onceEach(drives: readonly Drive[]): Drive[] {
+  const isSame = (one: Drive, other: Drive) =>
+    one.serial !== null && one.serial === other.serial && one.model === other.model;
+  return drives.filter((drive, at) => !drives.slice(0, at).some((before) => isSame(before, drive)));
+}
+
+async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
+  const type = address.type === 'auto' ? [] : ['--device', address.type];
+  return parseDrive((await run([...smartctlQuestion, ...type, address.device])) ?? '', address);
+}
+
+/** The volume itself is listed only if it fails, or if none of its drives can be seen. */
+async function drivesOfVolume(
+  parts: SmartParts,
+  { volume, scanned }: { volume: Drive; scanned: readonly DriveAddress[] },
+  isOver: () => boolean,
+): Promise<Drive[]> {
+  const types = typesBehind('', volume.model ?? '').filter((type) => type.includes(','));
+  const areScanned = scanned.some(({ type }) => types.includes(type.replace('sat+', '')));
+  const behind = areScanned ? [] : await askBehind(parts, { device: volume.device, types }, isOver);
+  return volume.passed !== false && (areScanned || behind.length > 0) ? behind : [volume, ...behind];
+}
+
+/** Queries a disk that smartctl's scan missed: directly first, then with the controller types that may be behind it. */
+async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
+  const device = `/dev/${disk.name}`;
+  const plain = await ask(parts, { device, type: 'auto' });
+  if (plain.unknown === null || plain.obstacle !== undefined) return [plain];
+  const behind = await askBehind(parts, { device, types: typesBehind(disk.vendor, disk.model) }, isOver);
+  return behind.length > 0 ? behind : [plain];
+}
+
+async function askBehind(
+  parts: SmartParts,
+  { device, types }: { readonly device: string; readonly types: readonly string[] },
+  isOver: () => boolean,
+): Promise<Drive[]> {
+  const behind: Drive[] = [];
+  let empty = 0;
+  for (const type of types) {
+    if (empty >= EMPTY_IN_A_ROW || isOver()) break;
+    const drive = await ask(parts, { device, type });
+    const isThere = drive.unknown === null || drive.obstacle === 'asleep';
+    if (isThere) behind.push(drive);
+    empty = isThere ? 0 : empty + 1;
+    if (behind.length > 0 && !type.includes(',')) break;
+  }
+  return behind;
+}
+
+function isVolume({ vendor, model }: Disk): boolean {
+  return typesBehind(vendor, model).some((type) => type.includes(','));
+}
+
+/** smartctl is not on the PATH of ordinary logins. */
+function searchPath(): string {
+  return [process.env['PATH'], '/usr/local/sbin:/usr/sbin:/sbin'].filter(Boolean).join(':');
+}
+
+export async function hasSmartctl(): Promise<boolean> {
+  const folders = searchPath().split(':');
+  const tries = await Promise.allSettled(folders.map((folder) => access(`${folder}/smartctl`)));
+  return tries.some(({ status }) => status === 'fulfilled');
+}
+
+function runSmartctl(args: readonly string[]): Promise<string | null> {
+  const env = { ...process.env, LC_ALL: 'C.UTF-8', PATH: searchPath() };
+  const options = { timeout: QUESTION_MS, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_AT_MOST, env } as const;
+  return new Promise((resolve) => {
+    execFile('smartctl', [...args], options, (error, stdout) => {
+      resolve(error && (error as NodeJS.ErrnoException).code === 'ENOENT' ? null : stdout);
+    });
+  });
+}
+
+/**
+ * Whole disks backed by a device, virtual ones included. Excludes loop devices, arrays, RAM disks and individual NVMe
+ * paths.
+ */
+export async function disksIn(sys: string): Promise<Disk[]> {
+  const names = await readdir(`${sys}/block`).catch(() => []);
+  const read = (path: string) =>
+    readFile(path, 'utf8').then(
+      (text) => text.trim(),
+      () => '',
+    );
+  const disks = names.filter((name) => /^(sd|hd|vd|xvd|nvme\d+n)/.test(name));
+  return Promise.all(
+    disks.map(async (name) => ({
+      name,
+      vendor: await read(`${sys}/block/${name}/device/vendor`),
+      model: await read(`${sys}/block/${name}/device/model`),
+    })),
+  );
+}

@@ -1,0 +1,123 @@
+import { beforeEach, expect, test } from 'vitest';
+import { clientsSampleSchema, totalOf } from '../../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
+import { clientKey, LISTED_ROWS, trafficSchema } from '../../../shared/contract/clients/traffic.ts';
+import { type EtcdError, etcdErrors } from '../../../kv/errors.ts';
+import { ClientMeter } from './client-meter.ts';
+import { CountedCall } from './counted-call.ts';
+import { MethodMeter } from './method-meter.ts';
+import { MOST_ROWS } from './traffic-window.ts';
+
+const range = new MethodMeter('/etcdserverpb.KV/Range', { type: 'unary', isTimed: true });
+let nowMs = 0;
+let meter: ClientMeter;
+beforeEach(() => {
+  nowMs = 0;
+  meter = new ClientMeter(() => nowMs);
+});
+
+function call(certificate: string, how: { error?: EtcdError; bytes?: number; ms?: number; prefix?: string } = {}) {
+  const client = { address: '10.0.0.1', certificate, user: null };
+  const counted = new CountedCall(meter, range, { key: clientKey(client), client });
+  nowMs += how.ms ?? 0.001;
+  counted.prefix = how.prefix ?? 'a/';
+  counted.sent(how.bytes ?? 10);
+  if (how.error) counted.failed(how.error);
+  else counted.succeeded();
+  counted.closed();
+}
+
+function pass(seconds: number) {
+  return Array.from({ length: seconds }, () => {
+    nowMs += 1000;
+    return meter.endSecond();
+  });
+}
+
+test('a call is recent for five seconds, listed for a minute, and in the total for ever', () => {
+  call('api');
+  pass(4);
+  expect(meter.sample(0).recent.calls).toEqual({ ok: 1 });
+  pass(1);
+  expect(meter.sample(0).recent.calls).toEqual({});
+  pass(55);
+  expect(meter.sample(0).top).toHaveLength(1);
+  pass(5);
+  expect(meter.sample(0)).toMatchObject({ top: [], total: { calls: { ok: 1 } }, servedMsAgo: 65_000 });
+});
+
+test('a client fails from its first failure until it is served, or until a quiet minute has passed', () => {
+  const failingForMs = () => meter.sample(0).top.find(({ certificate }) => certificate === 'bad')?.failingForMs;
+  const fail = () => call('bad', { error: etcdErrors.noSpace });
+  fail();
+  pass(20);
+  fail();
+  call('good');
+  expect([failingForMs(), meter.sample(0).failingForMs]).toEqual([20_000, null]);
+  call('bad');
+  expect(failingForMs()).toBeNull();
+  fail();
+  pass(70);
+  fail();
+  expect([failingForMs(), meter.sample(0).failingForMs]).toEqual([0, 0]);
+});
+
+test('a watcher that gets events is served, unlike one that is only told of its end', () => {
+  const watch = new MethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
+  const client = { address: '10.0.0.1', certificate: 'api', user: null };
+  const counted = new CountedCall(meter, watch, { key: clientKey(client), client });
+  counted.sent(10);
+  expect(meter.sample(1).servedMsAgo).toBeNull();
+  counted.isDelivering = true;
+  counted.sent(10);
+  expect(meter.sample(1)).toMatchObject({ servedMsAgo: 0, top: [{ servedMsAgo: 0 }] });
+});
+
+test('a console that is served does not hide that no client is', () => {
+  call('api', { error: etcdErrors.noSpace });
+  call(CONSOLE_USER);
+  expect(meter.sample(0)).toMatchObject({ servedMsAgo: null, failingForMs: 0 });
+});
+
+test('the recorder gets each second once, and the lists of every five seconds with calls', () => {
+  call('good');
+  call('good', { error: etcdErrors.timeout });
+  call('bad', { error: etcdErrors.timeout });
+  call(CONSOLE_USER);
+  meter.onHandshakeRefused('10.0.0.9', 'expired');
+  const seconds = pass(10);
+  const first = { okCalls: 2, timedOutCalls: 2, expiredHandshakes: 1, sentBytes: 40 };
+  expect(seconds[0]?.figures).toMatchObject({ ...first, servedClients: 1, failingClients: 2 });
+  expect(seconds[1]?.figures).toMatchObject({ okCalls: 0, sentBytes: 0, callP99Ms: null, failingClients: 0 });
+  expect(seconds.flatMap(({ traffic }, at) => (traffic === null ? [] : at))).toEqual([4]);
+});
+
+test('the rare client with the most bytes, and the one with errors, are listed beside the busiest', () => {
+  for (let client = 0; client < 30; client++) for (let at = 0; at < 5; at++) call(`busy-${client}`);
+  call('large', { bytes: 1e6 });
+  call('refused', { error: etcdErrors.tooManyRequests });
+  pass(6);
+  const names = meter.sample(0).top.map(({ certificate }) => certificate);
+  expect(names).toEqual(expect.arrayContaining(['busy-0', 'large', 'refused']));
+  expect(names.length).toBeLessThanOrEqual(9);
+});
+
+test('a flood of names leaves the lists bounded and loses no call', () => {
+  for (let at = 0; at < 5000; at++) call(`client-${at}`, { prefix: `folder-${at}/` });
+  const traffic = trafficSchema.parse(meter.traffic(0));
+  for (const list of [traffic.clients, traffic.prefixes]) expect(list.length).toBeLessThanOrEqual(3 * LISTED_ROWS);
+  expect(traffic.clients[0]).toMatchObject({ address: '', calls: { ok: 5000 - MOST_ROWS } });
+  expect(traffic.prefixes[0]).toMatchObject({ prefix: null, calls: { ok: 5000 - MOST_ROWS } });
+  expect(totalOf(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
+});
+
+test('one slow kind of request takes one row, with its worst case and its time', () => {
+  call('api', { ms: 80, prefix: 'b/' });
+  for (const ms of [300, 500, 400]) call('api', { ms });
+  pass(7);
+  call('api', { ms: 200 });
+  expect(meter.traffic(0).slowest).toMatchObject([
+    { prefix: 'a/', tookMs: 500, agoMs: 7600 },
+    { prefix: 'b/', tookMs: 80 },
+  ]);
+});

@@ -1,0 +1,211 @@
+/** Counts what happens at the client port: for samples, the flight recorder, Prometheus, and the lists of who called. */
+import {
+  type CallOutcome,
+  type ClientsSample,
+  type Counts,
+  callOutcomes,
+  type HandshakeCounts,
+  type HandshakeRefusal,
+  isConsole,
+  outcomeNames,
+  RECENT_CALLS_MS,
+  refusalNames,
+} from '../../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
+import type { Latency } from '../../../shared/contract/calls/sample.ts';
+import {
+  clientKey,
+  LISTED_ROWS,
+  mergeClients,
+  mergeTraffic,
+  type Traffic,
+  topOf,
+} from '../../../shared/contract/clients/traffic.ts';
+import { LatencyWindow } from '../latency.ts';
+import type { CallSink, CountedCall } from './counted-call.ts';
+import { Standing, UsageCounter } from './counter.ts';
+import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WriteWatch } from './failure-series.ts';
+import { Lockouts } from './lockouts.ts';
+import type { MethodMeter } from './method-meter.ts';
+import { TrafficWindow } from './traffic-window.ts';
+
+/** Five samples, with room for ticks that come early. */
+const WINDOW_MS = 4500;
+const LONGEST_NAME = 64;
+const MINUTE_MS = 60_000;
+/** Rows of each ranking in a sample. */
+const SAMPLED_ROWS = 3;
+/** Every `clientKey` of a console has this in it. */
+const CONSOLE_MARK = `,${JSON.stringify(CONSOLE_USER)},`;
+
+type Totals = ClientsSample['total'];
+
+export class ClientMeter implements CallSink {
+  /** Keyed by path. The server fills it. */
+  readonly methods = new Map<string, MethodMeter>();
+  readonly lockouts = new Lockouts();
+  readonly writes = new WriteWatch();
+  connections = 0;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  readonly #total = new UsageCounter();
+  readonly #refused: HandshakeCounts = {};
+  readonly #standing = new Standing();
+  readonly #series = new FailureSeries();
+  readonly #standings = new Map<string, Standing>();
+  /** Consoles and the recorder take their samples at different times. */
+  readonly #forSample = new LatencyWindow();
+  readonly #forRecorder = new LatencyWindow();
+  /** The totals at the beginning of each recent second, oldest first. */
+  #seconds: Totals[] = [this.totals()];
+  #secondBeganAtMs: number;
+  #window: TrafficWindow;
+  /** The last minute, oldest first. */
+  #closed: Traffic[] = [];
+
+  constructor(nowMs: () => number = () => performance.now()) {
+    this.nowMs = nowMs;
+    this.#secondBeganAtMs = nowMs();
+    this.#window = new TrafficWindow(nowMs(), this.#standings);
+  }
+
+  count(call: CountedCall, outcome: CallOutcome | null, nowMs: number): void {
+    const { method } = call;
+    this.#total.add(outcome, call.receivedBytes, call.sentBytes);
+    const client = this.#window.add(call, outcome, nowMs);
+    if (outcome === null && !call.isDelivering) return;
+    if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
+    // A console needs no user, so it may be served while no client is.
+    const isClient = !isConsole(call.who.client);
+    if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
+      if (method.serves) client.standing.served(nowMs);
+      if (method.serves && isClient) {
+        this.#standing.served(nowMs);
+        this.#series.served();
+        this.lockouts.served(call, nowMs);
+      }
+    } else if (callOutcomes[outcome].isFailure) {
+      client.lastFailure = { method: method.name, outcome };
+      client.standing.failed(nowMs);
+      if (isClient) {
+        this.#standing.failed(nowMs);
+        this.#series.failed(outcome, nowMs, client.standing.servedAtMs !== null);
+        this.lockouts.failed(call, outcome, nowMs);
+      }
+    }
+    if (!method.isTimed) return;
+    const tookMs = nowMs - call.startedAtMs;
+    method.durations.record(tookMs);
+    this.#forSample.record(tookMs);
+    this.#forRecorder.record(tookMs);
+  }
+
+  onHandshakeRefused(address: string, reason: HandshakeRefusal, name = ''): void {
+    const client = { address, certificate: null, user: null };
+    const claimed = { ...client, certificate: name.slice(0, LONGEST_NAME) || null };
+    this.lockouts.failed({ who: { key: clientKey(claimed), client: claimed }, isWrite: false }, reason, this.nowMs());
+    const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
+    for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
+    // It is meant to be refused, so no client has failed.
+    if (reason === 'revoked') return;
+    for (const one of [this.#standing, standing]) one.failed(this.nowMs());
+    this.#series.failed(reason, this.nowMs(), false);
+  }
+
+  /** How clients have failed since one was last served. */
+  failureSeries(): Series[] {
+    return this.#series.read(this.nowMs());
+  }
+
+  totals(): Totals {
+    return { ...this.#total.read(), refusedHandshakes: { ...this.#refused } };
+  }
+
+  /** Percentiles since the previous call. */
+  takeLatency(): Latency {
+    return this.#forSample.take();
+  }
+
+  sample(watchers: number): ClientsSample {
+    const nowMs = this.nowMs();
+    const total = this.totals();
+    const { calls, refusedHandshakes } = since(this.#seconds[0] ?? total, total);
+    const clients = mergeClients([...this.#closed.flatMap((one) => one.clients), ...this.#window.clients()]);
+    const standingOf = (key: string) => (this.#standings.get(key) ?? new Standing()).read(nowMs);
+    return {
+      total,
+      recent: { calls, refusedHandshakes },
+      ...this.#standing.read(nowMs),
+      connections: this.connections,
+      watchers,
+      top: topOf(clients, SAMPLED_ROWS).map((client) => ({ ...client, ...standingOf(clientKey(client)) })),
+    };
+  }
+
+  /** The lists of about the last minute. */
+  traffic(unixMs: number): Traffic {
+    return { ...mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_ROWS), atUnixMs: unixMs };
+  }
+
+  /** Call it once a second. Returns the recorder's figures, and every fifth time the lists unless they are empty. */
+  endSecond() {
+    const nowMs = this.nowMs();
+    const total = this.totals();
+    const { calls, refusedHandshakes, ...bytes } = since(this.#seconds.at(-1) ?? total, total);
+    this.#seconds = [...this.#seconds, total].slice(-RECENT_CALLS_MS / 1000);
+    const { p50Ms, p99Ms } = this.#forRecorder.take();
+    const figures = {
+      ...named(outcomeNames, calls, 'Calls'),
+      ...named(refusalNames, refusedHandshakes, 'Handshakes'),
+      ...bytes,
+      callP50Ms: p50Ms,
+      callP99Ms: p99Ms,
+      connections: this.connections,
+      ...this.#clientsSince(this.#secondBeganAtMs),
+    };
+    this.#secondBeganAtMs = nowMs;
+    return { figures, traffic: nowMs - this.#window.beganAtMs < WINDOW_MS ? null : this.#endWindow(nowMs) };
+  }
+
+  #clientsSince(fromMs: number) {
+    let servedClients = 0;
+    let failingClients = 0;
+    for (const [key, { servedAtMs, failedAtMs }] of this.#standings) {
+      if (key.includes(CONSOLE_MARK)) continue;
+      if ((servedAtMs ?? fromMs) > fromMs) servedClients += 1;
+      else if ((failedAtMs ?? fromMs) > fromMs) failingClients += 1;
+    }
+    return { servedClients, failingClients };
+  }
+
+  #endWindow(nowMs: number): Traffic | null {
+    const window = this.#window;
+    const traffic = mergeTraffic([window.read(nowMs)], LISTED_ROWS);
+    const fromMs = nowMs - MINUTE_MS + WINDOW_MS;
+    this.#closed = [...this.#closed.filter(({ atUnixMs }) => atUnixMs > fromMs), traffic];
+    for (const [key, { servedAtMs, failedAtMs }] of this.#standings)
+      if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > LONGEST_BACK_OFF_MS)
+        this.#standings.delete(key);
+    this.#window = new TrafficWindow(nowMs, this.#standings);
+    return window.isEmpty ? null : traffic;
+  }
+}
+
+function since(before: Totals, now: Totals): Totals {
+  return {
+    calls: countsSince(before.calls, now.calls),
+    refusedHandshakes: countsSince(before.refusedHandshakes, now.refusedHandshakes),
+    receivedBytes: now.receivedBytes - before.receivedBytes,
+    sentBytes: now.sentBytes - before.sentBytes,
+  };
+}
+
+function countsSince(before: Counts<string>, now: Counts<string>): Counts<string> {
+  const differences = Object.entries(now).map(([name, count = 0]) => [name, count - (before[name] ?? 0)] as const);
+  return Object.fromEntries(differences.filter(([, count]) => count > 0));
+}
+
+function named<Name extends string, End extends string>(names: readonly Name[], counts: Counts<Name>, end: End) {
+  const entries = names.map((name) => [`${name}${end}`, counts[name] ?? 0]);
+  return Object.fromEntries(entries) as Record<`${Name}${End}`, number>;
+}

@@ -1,0 +1,103 @@
+/** One call, from its headers to its end. The transport and the method say what happens, and the meter counts it. */
+import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
+import { type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
+import { WRITES } from './failure-series.ts';
+import type { MethodMeter } from './method-meter.ts';
+import { outcomeOf } from './outcome.ts';
+
+/** A client that leaves after this long has given up waiting, whatever deadline it named. */
+const GIVEN_UP_MS = 1000;
+/** The client's clock started earlier than the node's. */
+const DEADLINE_SHARE = 0.8;
+
+/** A client with its `clientKey`. */
+export interface KeyedClient {
+  readonly key: string;
+  readonly client: Client;
+}
+
+export interface CallSink {
+  nowMs(): number;
+  /** Adds the call's bytes, and its outcome unless that is null. */
+  count(call: CountedCall, outcome: CallOutcome | null, nowMs: number): void;
+}
+
+export class CountedCall {
+  readonly method: MethodMeter;
+  readonly who: KeyedClient;
+  readonly startedAtMs: number;
+  /** The prefix of the keys that the call is about now. */
+  prefix: string | null = null;
+  /** What is sent now is a watcher's events, so its client is served. */
+  isDelivering = false;
+  /** It changes keys. A transaction does, until it is known to only read. */
+  isWrite: boolean;
+  /** Not counted yet. */
+  receivedBytes = 0;
+  sentBytes = 0;
+  /** null: the call has ended, or is a probe. */
+  #sink: CallSink | null;
+
+  constructor(sink: CallSink | null, method: MethodMeter, who: KeyedClient) {
+    this.#sink = sink;
+    this.method = method;
+    this.who = who;
+    this.isWrite = WRITES.has(method.name);
+    this.startedAtMs = sink?.nowMs() ?? 0;
+    if (sink !== null) method.started += 1;
+  }
+
+  /** False for a probe, and once the client has left. */
+  get counts(): boolean {
+    return this.#sink !== null;
+  }
+
+  received(bytes: number): void {
+    this.receivedBytes += bytes;
+    if (!this.method.isTimed) this.#count(null);
+  }
+
+  sent(bytes: number): void {
+    this.sentBytes += bytes;
+    if (!this.method.isTimed) this.#count(null);
+  }
+
+  /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
+  answered(error: EtcdError | null): void {
+    this.#count(error === null ? 'ok' : outcomeOf(error));
+  }
+
+  /** Only the first of `succeeded`, `failed` and `closed` counts. */
+  succeeded(): void {
+    // The requests within the stream were counted.
+    this.#end(grpcCode.ok, this.method.type === 'bidi_stream' ? null : 'ok');
+  }
+
+  failed(error: EtcdError): void {
+    // A node that stops tells its streams to go on at another node.
+    const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
+    this.#end(error.code, isSentOn ? 'cancelled' : outcomeOf(error));
+  }
+
+  /** The client has left. `timeoutMs` is its deadline. */
+  closed(timeoutMs = Number.POSITIVE_INFINITY): void {
+    if (this.#sink === null) return;
+    const waitedMs = this.#sink.nowMs() - this.startedAtMs;
+    if (this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs))
+      this.#end(grpcCode.deadlineExceeded, 'timedOut');
+    else this.#end(grpcCode.cancelled, 'cancelled');
+  }
+
+  #end(code: number, outcome: CallOutcome | null): void {
+    if (this.#sink === null) return;
+    const { handled } = this.method;
+    handled[code] = (handled[code] ?? 0) + 1;
+    this.#count(outcome);
+    this.#sink = null;
+  }
+
+  #count(outcome: CallOutcome | null): void {
+    this.#sink?.count(this, outcome, this.#sink.nowMs());
+    this.receivedBytes = this.sentBytes = 0;
+  }
+}

@@ -1,0 +1,66 @@
+/** The counters behind the lists and totals. They change in place, because every call adds to several. */
+import {
+  type CallCounts,
+  type CallOutcome,
+  type ClientsSample,
+  outcomeNames,
+  type Usage,
+} from '../../../shared/contract/clients/client-calls.ts';
+
+const positions = new Map(outcomeNames.map((name, at) => [name, at]));
+
+export class UsageCounter {
+  receivedBytes = 0;
+  sentBytes = 0;
+  #ok = 0;
+  /** Indexed like `outcomeNames`. null: all calls were ok. */
+  #others: number[] | null = null;
+
+  /** null: only bytes, of a stream that goes on. */
+  add(outcome: CallOutcome | null, receivedBytes: number, sentBytes: number): void {
+    this.receivedBytes += receivedBytes;
+    this.sentBytes += sentBytes;
+    if (outcome === 'ok') this.#ok += 1;
+    else if (outcome !== null) {
+      const others = (this.#others ??= outcomeNames.map(() => 0));
+      const at = positions.get(outcome) ?? 0;
+      others[at] = (others[at] ?? 0) + 1;
+    }
+  }
+
+  read(): Usage {
+    const calls: CallCounts = this.#ok > 0 ? { ok: this.#ok } : {};
+    for (const [name, at] of positions) if (this.#others?.[at]) calls[name] = this.#others[at];
+    return { calls, receivedBytes: this.receivedBytes, sentBytes: this.sentBytes };
+  }
+}
+
+/** After this long without a failure, the next one begins a new series. */
+const SERIES_GAP_MS = 60_000;
+
+/** When somebody was last served, and last failed. Times are monotonic. */
+export class Standing {
+  servedAtMs: number | null = null;
+  failedAtMs: number | null = null;
+  #failingSinceMs: number | null = null;
+
+  served(nowMs: number): void {
+    this.servedAtMs = nowMs;
+    this.#failingSinceMs = null;
+  }
+
+  failed(nowMs: number): void {
+    if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > SERIES_GAP_MS)
+      this.#failingSinceMs = nowMs;
+    this.failedAtMs = nowMs;
+  }
+
+  read(nowMs: number): Pick<ClientsSample, 'servedMsAgo' | 'failedMsAgo' | 'failingForMs'> {
+    const ago = (atMs: number | null) => (atMs === null ? null : Math.max(0, Math.round(nowMs - atMs)));
+    return {
+      servedMsAgo: ago(this.servedAtMs),
+      failedMsAgo: ago(this.failedAtMs),
+      failingForMs: ago(this.#failingSinceMs),
+    };
+  }
+}

@@ -1,0 +1,73 @@
+import { expect, it } from 'vitest';
+import { clientKey } from '../../../shared/contract/clients/traffic.ts';
+import { type FailureKind, WriteWatch } from './failure-series.ts';
+import { Lockouts } from './lockouts.ts';
+
+function who(certificate: string | null, user: string | null = null, address = '10.0.0.9') {
+  const client = { address, certificate, user };
+  return { who: { key: clientKey(client), client }, isWrite: false };
+}
+
+/** The shop is served for 5 s, and a monitor at its address all the time. Then somebody is refused for 5 s. */
+function afterRefusing(refused: ReturnType<typeof who>, kind: FailureKind, isShopServed = false) {
+  const lockouts = new Lockouts();
+  for (let atMs = 0; atMs <= 10_000; atMs += 1000) {
+    lockouts.served(who('monitor'), atMs);
+    if (atMs < 5000 || isShopServed) lockouts.served(who('shop', 'ann'), atMs);
+    if (atMs >= 5000) lockouts.failed(refused, kind, atMs);
+  }
+  return lockouts;
+}
+
+it.each([
+  [who('shop'), 'expired', 'shop as ann at 10.0.0.9'],
+  [who('shop', null, '10.0.0.8'), 'untrusted', 'shop as ann at 10.0.0.8'],
+  [who('shop'), 'unauthenticated', 'shop as ann at 10.0.0.9'],
+  [who('shop', 'ann'), 'denied', 'shop as ann at 10.0.0.9'],
+  [who(null), 'aborted', 'shop as ann at 10.0.0.9'],
+  [who('laptop'), 'revoked', 'laptop at 10.0.0.9'],
+] as const)('names the client behind refusal %#, until it gives up', (refused, failure, client) => {
+  const lockouts = afterRefusing(refused, failure);
+  expect([lockouts.read(10_000), lockouts.read(20_001)]).toEqual([[{ client, failure }], []]);
+});
+
+it('blames nobody for a stranger, for a borrowed name, or for an outage', () => {
+  const stranger = afterRefusing(who('scanner'), 'untrusted');
+  expect([stranger.read(10_000), stranger.refusesOnlyStrangers]).toEqual([[], true]);
+  expect(afterRefusing(who(null, null, '10.9.9.9'), 'noCertificate').read(10_000)).toEqual([]);
+  expect(afterRefusing(who('shop', 'bob'), 'denied').read(10_000)).toEqual([]);
+  expect(afterRefusing(who('shop'), 'untrusted', true).read(10_000)).toEqual([]);
+  expect(afterRefusing(who('shop', 'ann'), 'unavailable').read(10_000)).toEqual([]);
+});
+
+it('finds a client among any number of strangers, and forgets that when it is served', () => {
+  const lockouts = new Lockouts();
+  lockouts.served(who('shop'), 0);
+  for (let count = 0; count < 1000; count++) lockouts.failed(who(`stranger ${count}`), 'untrusted', 0);
+  for (const atMs of [1000, 3000, 5000]) lockouts.failed(who('shop'), 'expired', atMs);
+  expect([lockouts.read(5000).length, lockouts.refusesOnlyStrangers]).toEqual([1, false]);
+  lockouts.served(who('shop'), 6000);
+  expect(lockouts.read(6000)).toEqual([]);
+});
+
+it('finds a writer that may still read', () => {
+  const lockouts = new Lockouts();
+  const write = { ...who('shop'), isWrite: true };
+  lockouts.served(write, 0);
+  for (const atMs of [1000, 3000, 5000]) {
+    lockouts.served(who('shop'), atMs);
+    lockouts.failed(write, 'denied', atMs);
+  }
+  expect(lockouts.read(5000)).toEqual([{ client: 'shop at 10.0.0.9', failure: 'denied' }]);
+});
+
+it.each([
+  [500, 4000],
+  [499, 0],
+])('counts writes that time out after %i ms for %i ms, until one succeeds', (tookMs, writesTimeOutForMs) => {
+  const writes = new WriteWatch();
+  for (const atMs of [1000, 3000, 5000]) writes.take('timedOut', atMs, tookMs);
+  expect(writes.read(5000)).toEqual({ writesTimeOutForMs });
+  writes.take('ok', 6000, 1);
+  expect(writes.read(7000)).toEqual({ writesTimeOutForMs: 0, wroteMsAgo: 1000 });
+});

@@ -1,0 +1,122 @@
+/** Finds the clients that were served before and are now refused, however well other clients do. Times are monotonic. */
+import { type Client, clientName } from '../../../shared/contract/clients/client-calls.ts';
+import { type Lockout, lockoutFailures } from '../../../shared/contract/clients/serving.ts';
+import type { CountedCall, KeyedClient } from './counted-call.ts';
+import { type FailureKind, FailureStreak, LONGEST_BACK_OFF_MS } from './failure-series.ts';
+
+const MOST_KNOWN = 4096;
+const MOST_FAILING = 128;
+const MOST_REPORTED = 5;
+/** Calls that were under way succeed for this long after refusals have begun. */
+const OVERLAP_MS = 2000;
+/** A refusal that names nobody is put down to a regular client of that address which fell silent just before. */
+const JUST_BEFORE_MS = 10_000;
+const REGULAR_CALLS = 3;
+
+interface Known {
+  readonly client: Client;
+  servedAtMs: number;
+  wroteAtMs: number | null;
+  calls: number;
+}
+
+interface Failing {
+  /** What the refusal has shown of it. A name from a refused certificate is only a claim. */
+  readonly client: Client;
+  readonly streak: FailureStreak;
+  /** Who it may be. Empty: a stranger. */
+  readonly candidates: readonly Known[];
+  failure: Lockout['failure'];
+  /** Only writes were refused, so reads that succeed end nothing. */
+  isOfWrites: boolean;
+}
+
+type Call = Pick<CountedCall, 'who' | 'isWrite'>;
+
+export class Lockouts {
+  readonly #known = new Map<string, Known>();
+  readonly #failing = new Map<string, Failing>();
+  /** Names and addresses of the known clients, so that a stranger costs no search. */
+  #marks = new Set<string | null>();
+  #calls = 0;
+
+  served({ who, isWrite }: Call, nowMs: number): void {
+    this.#calls += 1;
+    const known = this.#known.get(who.key) ?? this.#learn(who);
+    known.servedAtMs = nowMs;
+    known.calls += 1;
+    if (isWrite) known.wroteAtMs = nowMs;
+    if (this.#failing.size > 0 && (isWrite || !this.#failing.get(who.key)?.isOfWrites)) this.#failing.delete(who.key);
+  }
+
+  failed({ who, isWrite }: Call, kind: FailureKind, nowMs: number): void {
+    const failure = lockoutFailures.find((one) => one === kind);
+    if (failure === undefined) return;
+    const failing = this.#failing.get(who.key) ?? this.#begin(who, failure, nowMs);
+    if (failing === null) return;
+    failing.failure = failure;
+    failing.isOfWrites &&= isWrite;
+    failing.streak.add(nowMs);
+  }
+
+  /** Call it often: it also forgets the clients that have given up. */
+  read(nowMs: number): Lockout[] {
+    const found: Lockout[] = [];
+    for (const [key, { client, streak, candidates, failure, isOfWrites }] of this.#failing) {
+      if (nowMs - streak.failedAtMs > LONGEST_BACK_OFF_MS) this.#failing.delete(key);
+      const isSilent = ({ servedAtMs, wroteAtMs }: Known) =>
+        (isOfWrites ? (wroteAtMs ?? servedAtMs) : servedAtMs) <= streak.beganAtMs + OVERLAP_MS;
+      const victim = failure === 'revoked' ? { client } : candidates.find(isSilent);
+      if (victim !== undefined && streak.goesOn(nowMs))
+        found.push({ client: clientName({ ...victim.client, address: client.address }), failure });
+    }
+    return found
+      .sort((a, b) => Number(a.failure === 'revoked') - Number(b.failure === 'revoked'))
+      .slice(0, MOST_REPORTED);
+  }
+
+  /** True if all who are refused show names that were never served, or the node has had no regular client to lose. */
+  get refusesOnlyStrangers(): boolean {
+    const isStranger = ({ client, candidates }: Failing) =>
+      candidates.length === 0 && (client.certificate !== null || this.#calls < REGULAR_CALLS);
+    return this.#calls > 0 && this.#failing.size > 0 && [...this.#failing.values()].every(isStranger);
+  }
+
+  #learn({ key, client }: KeyedClient): Known {
+    if (this.#known.size >= MOST_KNOWN) {
+      const oldest = [...this.#known].sort(([, a], [, b]) => a.servedAtMs - b.servedAtMs);
+      for (const [forgotten] of oldest.slice(0, MOST_KNOWN / 4)) this.#known.delete(forgotten);
+      this.#marks = new Set([...this.#known.values()].flatMap((one) => [one.client.certificate, one.client.address]));
+    }
+    const known = { client, servedAtMs: 0, wroteAtMs: null, calls: 0 };
+    this.#known.set(key, known);
+    this.#marks.add(client.certificate).add(client.address);
+    return known;
+  }
+
+  /** null: there is no room. Strangers get only half of it. */
+  #begin({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): Failing | null {
+    if (this.#failing.size >= MOST_FAILING) return null;
+    const same = this.#known.get(key);
+    const candidates = same ? [same] : this.#candidatesFor(client, nowMs);
+    if (candidates.length === 0 && this.#failing.size >= MOST_FAILING / 2) return null;
+    const failing = { client, failure, isOfWrites: true, candidates, streak: new FailureStreak(nowMs) };
+    this.#failing.set(key, failing);
+    return failing;
+  }
+
+  #candidatesFor({ address, certificate, user }: Client, nowMs: number): Known[] {
+    if (!this.#marks.has(certificate ?? address)) return [];
+    const all = [...this.#known.values()];
+    const isHere = ({ client }: Known) => client.address === address;
+    if (certificate === null && user === null)
+      return all.filter((one) => isHere(one) && one.calls >= REGULAR_CALLS && nowMs - one.servedAtMs <= JUST_BEFORE_MS);
+    // Users have no name while authentication is off, and after a failed login.
+    const named = all
+      .filter(({ client }) => client.certificate === certificate && (client.user ?? user) === (user ?? client.user))
+      .sort((a, b) => b.servedAtMs - a.servedAtMs);
+    const [last] = named.some(isHere) ? named.filter(isHere) : named;
+    if (last === undefined) return [];
+    return named.filter((one) => one === last || (isHere(one) && last.servedAtMs - one.servedAtMs <= JUST_BEFORE_MS));
+  }
+}

@@ -1,0 +1,44 @@
+/** What one method of the API has done since the start, as Prometheus wants it. */
+import { grpcCode } from '../../../kv/errors.ts';
+import { Histogram } from '../histogram.ts';
+
+/** gRPC's terms, as in the label `grpc_type`. */
+export type MethodType = 'unary' | 'server_stream' | 'bidi_stream';
+
+/** A node answers these in any state, or although it refuses the client's next call. */
+const PROVING_NOTHING = new Set([
+  'Maintenance/Status',
+  'Cluster/MemberList',
+  'Health/Check',
+  'Maintenance/Alarm',
+  'Auth/Authenticate',
+  'Auth/AuthStatus',
+  'Lease/LeaseKeepAlive',
+]);
+export const UNKNOWN_METHOD = '/unknown/unknown';
+
+export class MethodMeter {
+  /** Such as "etcdserverpb.KV", "Range" and "KV/Range". */
+  readonly service: string;
+  readonly method: string;
+  readonly name: string;
+  readonly type: MethodType;
+  /** Whether its time says something about the node. That of a stream or of a wait for a lock does not. */
+  readonly isTimed: boolean;
+  /** Whether an answer means that the client is served. */
+  readonly serves: boolean;
+  started = 0;
+  /** Ended calls, by gRPC's code. */
+  readonly handled = new Float64Array(grpcCode.unauthenticated + 1);
+  readonly durations = new Histogram();
+
+  constructor(path: string, kind: { readonly type: MethodType; readonly isTimed: boolean }) {
+    const [, service = '', method = ''] = path.split('/');
+    this.service = service;
+    this.method = method;
+    this.name = `${service.split('.').at(-1)}/${method}`;
+    this.type = kind.type;
+    this.isTimed = kind.isTimed;
+    this.serves = path !== UNKNOWN_METHOD && !PROVING_NOTHING.has(this.name);
+  }
+}

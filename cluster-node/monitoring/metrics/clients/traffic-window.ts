@@ -1,0 +1,143 @@
+/** The lists of a few seconds. Their size is bounded, whatever clients do. */
+import type {
+  CallOutcome,
+  Client,
+  ClientUsage,
+  HandshakeCounts,
+} from '../../../shared/contract/clients/client-calls.ts';
+import {
+  bytesOf,
+  clientKey,
+  type NotedRequest,
+  ranked,
+  type Traffic,
+} from '../../../shared/contract/clients/traffic.ts';
+import type { CountedCall, KeyedClient } from './counted-call.ts';
+import { Standing, UsageCounter } from './counter.ts';
+
+/** Further clients and prefixes share one row. */
+export const MOST_ROWS = 256;
+const MOST_REQUESTS = 10;
+
+const everybodyElse: Client = { address: '', certificate: null, user: null };
+const others: KeyedClient = { key: clientKey(everybodyElse), client: everybodyElse };
+
+class ClientCounter extends UsageCounter {
+  readonly refusedHandshakes: HandshakeCounts = {};
+  lastFailure: ClientUsage['lastFailure'] = null;
+  readonly client: Client;
+  readonly standing: Standing;
+
+  constructor(client: Client, standing: Standing) {
+    super();
+    this.client = client;
+    this.standing = standing;
+  }
+}
+
+/** The requests with the highest score, one for each client, method and prefix. */
+class WorstRequests {
+  /** A request with this score or less is not kept. */
+  #bar = -1;
+  #kept: { readonly score: number; readonly key: string; readonly atMs: number; readonly request: NotedRequest }[] = [];
+
+  offer(call: CountedCall, score: number, end: { readonly outcome: CallOutcome; readonly atMs: number }): void {
+    const { who, prefix, method, receivedBytes, sentBytes } = call;
+    const { outcome, atMs } = end;
+    const tookMs = Math.round((atMs - call.startedAtMs) * 10) / 10;
+    const client = who.client;
+    const request = { agoMs: 0, method: method.name, prefix, client, outcome, tookMs, receivedBytes, sentBytes };
+    const rest = this.#kept.filter((one) => !isAlike(one, call));
+    this.#kept = ranked([...rest, { score, key: who.key, atMs, request }], (one) => one.score).slice(0, MOST_REQUESTS);
+    this.#bar = this.#kept[MOST_REQUESTS - 1]?.score ?? -1;
+  }
+
+  wants(call: CountedCall, score: number): boolean {
+    if (score <= this.#bar) return false;
+    for (const one of this.#kept) if (isAlike(one, call)) return score > one.score;
+    return true;
+  }
+
+  read(nowMs: number): NotedRequest[] {
+    return this.#kept.map(({ atMs, request }) => ({ ...request, agoMs: Math.round(nowMs - atMs) }));
+  }
+}
+
+function isAlike({ key, request }: { key: string; request: NotedRequest }, call: CountedCall): boolean {
+  return request.prefix === call.prefix && request.method === call.method.name && key === call.who.key;
+}
+
+export class TrafficWindow {
+  readonly beganAtMs: number;
+  readonly #standings: Map<string, Standing>;
+  readonly #clients = new Map<string, ClientCounter>();
+  readonly #methods = new Map<string, UsageCounter>();
+  readonly #prefixes = new Map<string | null, UsageCounter>();
+  readonly #slowest = new WorstRequests();
+  readonly #largest = new WorstRequests();
+
+  /** `standings`, by `clientKey`, outlast the window. */
+  constructor(beganAtMs: number, standings: Map<string, Standing>) {
+    this.beganAtMs = beganAtMs;
+    this.#standings = standings;
+  }
+
+  get isEmpty(): boolean {
+    return this.#clients.size === 0;
+  }
+
+  client(who: KeyedClient): ClientCounter {
+    const known = this.#clients.get(who.key);
+    if (known !== undefined) return known;
+    if (this.#clients.size >= MOST_ROWS && who !== others) return this.client(others);
+    const counter = new ClientCounter(who.client, this.#standings.get(who.key) ?? new Standing());
+    this.#standings.set(who.key, counter.standing);
+    this.#clients.set(who.key, counter);
+    return counter;
+  }
+
+  /** Returns the row of the call's client. */
+  add(call: CountedCall, outcome: CallOutcome | null, nowMs: number): ClientCounter {
+    const { method, prefix, receivedBytes, sentBytes } = call;
+    const client = this.client(call.who);
+    client.add(outcome, receivedBytes, sentBytes);
+    rowOf(this.#methods, method.name).add(outcome, receivedBytes, sentBytes);
+    if (prefix !== null) {
+      const hasRow = this.#prefixes.size < MOST_ROWS || this.#prefixes.has(prefix);
+      rowOf(this.#prefixes, hasRow ? prefix : null).add(outcome, receivedBytes, sentBytes);
+    }
+    if (outcome === null || !method.isTimed) return client;
+    const tookMs = nowMs - call.startedAtMs;
+    if (this.#slowest.wants(call, tookMs)) this.#slowest.offer(call, tookMs, { outcome, atMs: nowMs });
+    if (this.#largest.wants(call, bytesOf(call))) this.#largest.offer(call, bytesOf(call), { outcome, atMs: nowMs });
+    return client;
+  }
+
+  clients(): ClientUsage[] {
+    return [...this.#clients.values()].map((counter) => ({
+      ...counter.client,
+      ...counter.read(),
+      refusedHandshakes: { ...counter.refusedHandshakes },
+      lastFailure: counter.lastFailure,
+    }));
+  }
+
+  /** Its `atUnixMs` is the monotonic `nowMs`. */
+  read(nowMs: number): Traffic {
+    return {
+      atUnixMs: Math.round(nowMs),
+      spanMs: Math.round(nowMs - this.beganAtMs),
+      clients: this.clients(),
+      methods: [...this.#methods].map(([method, counter]) => ({ method, ...counter.read() })),
+      prefixes: [...this.#prefixes].map(([prefix, counter]) => ({ prefix, ...counter.read() })),
+      slowest: this.#slowest.read(nowMs),
+      largest: this.#largest.read(nowMs),
+    };
+  }
+}
+
+function rowOf<Key>(rows: Map<Key, UsageCounter>, key: Key): UsageCounter {
+  let row = rows.get(key);
+  if (row === undefined) rows.set(key, (row = new UsageCounter()));
+  return row;
+}

@@ -1,0 +1,107 @@
+/**
+ * The kernel's counters for this process and its host. The node reads them itself, because no agent runs without a
+ * console.
+ */
+import { realpath, statfs } from 'node:fs/promises';
+import { getHeapStatistics } from 'node:v8';
+import { waitsForCpu } from '../../shared/judgement/evidence.ts';
+import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
+import * as proc from '../metrics/proc.ts';
+import { cpuRatio, diskRates } from '../metrics/rates.ts';
+import { readMemory, readProc } from '../metrics/read-proc.ts';
+import type { Space } from '../../shared/judgement/host-troubles.ts';
+
+/** The members of btrfs and ZFS can change while they are mounted. */
+const FIND_DEVICES_MS = 60_000;
+
+export class HostFigures {
+  /** Space of the file system with the data. null: not read yet. */
+  space: Space | null = null;
+  /** The node has waited for a CPU for much of the last sample. */
+  isBusy = false;
+  readonly #dataDir: string;
+  #devices: { readonly mount: proc.Mount; readonly names: readonly string[] } | null = null;
+  #findDevicesAtMs = 0;
+  #diskUsedRatio: number | null = null;
+  #before = this.#totals();
+
+  constructor(dataDir: string) {
+    this.#dataDir = dataDir;
+  }
+
+  /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
+  async lookAtDisk(): Promise<void> {
+    if (performance.now() >= this.#findDevicesAtMs) {
+      const mount = await mountAt(await realpath(this.#dataDir));
+      this.#devices = mount && { mount, names: await devicesOfMount(mount) };
+      this.#findDevicesAtMs = performance.now() + FIND_DEVICES_MS;
+    }
+    const { bavail, bfree, blocks: all, bsize, files, ffree } = await statfs(this.#dataDir);
+    // Without root's reserve, as in the percentage of `df`.
+    const blocks = all - bfree + bavail;
+    const bytes = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+    this.space = { mountPoint: this.#dataDir, ...bytes, inodesTotal: files, inodesFree: ffree };
+    this.#diskUsedRatio = blocks > 0 ? 1 - bavail / blocks : null;
+  }
+
+  /** Figures of the `spanMs` since the last call. */
+  take(spanMs: number) {
+    const before = this.#before;
+    const now = this.#totals();
+    this.#before = now;
+    const device = diskRates(before.disk, now.disk, spanMs);
+    const { totalBytes, availableBytes } = readMemory();
+    const heap = getHeapStatistics();
+    const cpuWaitMs = known(Math.round((now.waitNs - before.waitNs) / 1e6));
+    this.isBusy = spanMs > 0 && waitsForCpu({ cpuWaitMs, spanMs });
+    return {
+      cpuRunMs: known(Math.round((now.runNs - before.runNs) / 1e6)),
+      cpuWaitMs,
+      residentBytes: known(Number(/^VmRSS:\s+(\d+)/m.exec(readProc('self/status'))?.[1]) * 1024),
+      heapUsedRatio: heap.used_heap_size / heap.heap_size_limit,
+      cpuRatio: cpuRatio(before.cpu, now.cpu),
+      stolenRatio: known((now.stolenTicks - before.stolenTicks) / ((now.cpu?.total ?? 0) - (before.cpu?.total ?? 0))),
+      load1: proc.parseLoad1(readProc('loadavg')),
+      memoryUsedRatio: totalBytes && availableBytes !== null ? 1 - availableBytes / totalBytes : null,
+      oomKills: oomKillsNow(),
+      tcpRetransmits: known(now.retransmits - before.retransmits),
+      diskUsedRatio: this.#diskUsedRatio,
+      deviceWriteMs: device.writeLatencyMs,
+      deviceFlushMs: device.flushLatencyMs,
+      deviceBusyRatio: device.busyRatio,
+    };
+  }
+
+  /** Counters that only grow. NaN: the kernel does not report it. */
+  #totals() {
+    const cpus = readProc('stat');
+    // This file covers only the main thread: Documentation/scheduler/sched-stats.rst.
+    const scheduled = /^([1-9]\d*) (\d+)/.exec(readProc('self/schedstat'));
+    return {
+      cpu: proc.parseCpuTimes(cpus),
+      stolenTicks: Number(/^cpu +(?:\d+ ){7}(\d+)/.exec(cpus)?.[1]),
+      runNs: Number(scheduled?.[1]),
+      waitNs: Number(scheduled?.[2]),
+      retransmits: Number(/^Tcp: (?:-?\d+ ){11}(\d+)/m.exec(readProc('net/snmp'))?.[1]),
+      disk: this.#diskCounters(),
+    };
+  }
+
+  /** Parses only the lines that it needs, because a host may have hundreds of devices. */
+  #diskCounters(): proc.DiskCounters | undefined {
+    if (this.#devices === null) return undefined;
+    const { mount, names } = this.#devices;
+    const lines = readProc('diskstats')
+      .split('\n')
+      .filter((line) => names.some((name) => line.includes(` ${name} `)));
+    return countersOfMount(proc.parseDiskCounters(lines.join('\n')), mount, names);
+  }
+}
+
+export function oomKillsNow(): number | null {
+  return known(Number(/^oom_kill (\d+)/m.exec(readProc('vmstat'))?.[1]));
+}
+
+function known(value: number): number | null {
+  return Number.isFinite(value) ? value : null;
+}

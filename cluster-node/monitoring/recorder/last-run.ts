@@ -1,0 +1,69 @@
+/**
+ * How a node's newest run ended. A killed process cannot record that, so it is inferred from its last lines and the
+ * kernel's counters.
+ */
+import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
+import { type RunEnd, unpack } from '../../shared/contract/calls/recording.ts';
+import { type Stamp, stampNow } from './format.ts';
+import { oomKillsNow } from './host-figures.ts';
+import { eventsIn, readLines, samplesIn } from './read.ts';
+
+/**
+ * The kernel counts its kills for the whole host. After this long, a new one says little about this node.
+ * A host that is short of memory may need minutes for the next start.
+ */
+const OOM_WITHIN_MS = 300_000;
+const FULL_HEAP_RATIO = 0.9;
+const LAST_LINES = 20;
+
+/** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */
+export async function readLastRun(
+  dataDir: string,
+  { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
+): Promise<RunEnd | null> {
+  const newest = { fromUnixMs: Number.POSITIVE_INFINITY, now };
+  const seconds = (await readLines(dataDir, 'seconds', newest)).slice(-LAST_LINES);
+  const eventLines = (await readLines(dataDir, 'events', newest)).slice(-LAST_LINES);
+  const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);
+  if (last === undefined) return null;
+  const agoMs = Math.max(0, now.unixMs - last.atUnixMs);
+  const run = eventsIn(eventLines).findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
+  const sample = samplesIn(seconds)
+    .map((packed) => unpack(...packed))
+    .at(-1);
+  const isOtherBoot = last.stamp.bootId !== now.bootId;
+  if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
+    return {
+      way: 'failed',
+      text: run.text,
+      exitReason: exitReasonOf({ code: run.exitCode, signal: null }),
+      systemError: run.systemError,
+      agoMs,
+    };
+  if (run?.kind === 'runEnded')
+    return isOtherBoot
+      ? { way: 'hostRestarted', text: 'was stopped before a restart of its host', agoMs }
+      : { way: 'stopped', text: run.text, agoMs };
+  if (isOtherBoot) return { way: 'hostRestarted', text: 'went down in an unclean restart of its host', agoMs };
+  const ownSample = sample !== undefined && sample.atUnixMs > (run?.atUnixMs ?? 0) ? sample : undefined;
+  const killsThen = (ownSample ?? run)?.oomKills ?? Number.POSITIVE_INFINITY;
+  if ((oomKills ?? 0) > killsThen && agoMs < OOM_WITHIN_MS)
+    return { way: 'outOfMemory', text: 'died when the kernel killed a process for lack of memory', agoMs };
+  if ((ownSample?.heapUsedRatio ?? 0) >= FULL_HEAP_RATIO)
+    return { way: 'outOfMemory', text: 'died with its heap full', agoMs };
+  return { way: 'killed', text: 'was killed', agoMs };
+}
+
+/** Follows the node's name. */
+export function exitInWords(exitCode: number): string {
+  if (exitCode === nodeExitCodes.stopped) return 'was stopped';
+  const name = exitReasonOf({ code: exitCode, signal: null });
+  return `ended itself with exit code ${exitCode} (${spaced(name)})`;
+}
+
+/** Follows the node's name. */
+export function failureInWords(exitReason: ExitReason): string {
+  return `ended with an error (${spaced(exitReason)})`;
+}
+
+const spaced = (name: string) => name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

@@ -1,0 +1,71 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { neighbourInWords } from '../../shared/contract/calls/recording.ts';
+import { busiestNeighbours } from './neighbours.ts';
+
+const MIB = 2 ** 20;
+/** Long, so that the time of reading does not show in a rate. */
+const SECONDS = 100_000;
+let root: string;
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'neighbours-'));
+  write({ 'proc/1/cgroup': '0::/system.slice/synod.service\n' });
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+function write(files: Record<string, string>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+}
+
+const process = (pid: number, name: string, cpus: number) => ({
+  ...(pid > 1 && { [`proc/${pid}/cgroup`]: '0::/system.slice/backup.service\n' }),
+  [`proc/${pid}/comm`]: `${name}\n`,
+  [`proc/${pid}/stat`]: `${pid} (${name}) R 1 1 1 0 -1 0 0 0 0 0 ${cpus * SECONDS * 50} ${cpus * SECONDS * 50} 0 0`,
+});
+const unit = (name: string, cpus: number) => ({
+  [`sys/fs/cgroup/system.slice/${name}/cpu.stat`]: `usage_usec ${cpus * SECONDS * 1e6}\n`,
+  [`sys/fs/cgroup/system.slice/${name}/io.stat`]: `8:0 rbytes=9 wbytes=${cpus * SECONDS * 10 * MIB}\n`,
+});
+
+/** `files` gives the counters before (0) and after (1) the wait. */
+function busiest(resource: 'cpu' | 'disk' | 'memory', files: (share: number) => Record<string, string>) {
+  write(files(0));
+  const wait = async () => {
+    write(files(1));
+    return SECONDS * 1000;
+  };
+  return busiestNeighbours(resource, { root, ownPid: 1, wait });
+}
+
+test('processes of one name count together, before their unit, and the node itself does not count', async () => {
+  const found = await busiest('cpu', (share) => ({
+    ...process(1, 'node', 3 * share),
+    ...process(2, 'a) b', 0.5 * share),
+    ...process(3, 'a) b', 0.5 * share),
+    ...process(4, 'gzip', 0.75 * share),
+    ...unit('backup.service', 1.75 * share),
+  }));
+  expect(found.map(neighbourInWords)).toEqual([
+    'the process "a) b" of backup.service used 100 % of a CPU',
+    'the process "gzip" of backup.service used 75 % of a CPU',
+  ]);
+});
+
+test('a confined node names another unit', async () => {
+  const files = (share: number) => ({ ...unit('synod.service', 2 * share), ...unit('backup.service', share) });
+  expect(await busiest('cpu', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
+  expect(await busiest('disk', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
+});
+
+test('memory counts as it is, and a small use is nobody’s fault', async () => {
+  const held = { 'proc/2/status': 'RssAnon:\t 1048576 kB\n' };
+  expect(await busiest('memory', () => ({ ...process(2, 'java', 0), ...held }))).toMatchObject([
+    { amount: 1024 * MIB },
+  ]);
+  expect(await busiest('cpu', (share) => process(2, 'java', 0.125 * share))).toEqual([]);
+});

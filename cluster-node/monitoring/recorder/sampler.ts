@@ -1,0 +1,137 @@
+/** Gives the recorder one sample a second, and an event for each figure that is over its limit. */
+import type { Logger } from 'pino';
+import type { Alarm } from '../../shared/contract/common/alarms.ts';
+import type { Measurement } from '../../shared/contract/calls/recording.ts';
+import { probeFigure, type ServingReport, servingFigures } from '../../shared/contract/clients/serving.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import { Circumstances } from './circumstances.ts';
+import type { NewEvent, Recorder } from './recorder.ts';
+import type { Tally } from './tally.ts';
+
+const SAMPLE_MS = 1000;
+const SLOW_SYNC_MS = 250;
+const LONG_PAUSE_MS = 250;
+const CLOCK_STEP_MS = 500;
+/** A lasting problem gets one event in this time. The samples have the rest. */
+const REPEAT_MS = 10_000;
+
+export interface SamplerParts {
+  readonly recorder: Recorder;
+  readonly tally: Tally;
+  readonly logger: Logger;
+  readonly alarms: { list(): readonly Alarm[] };
+  /** This node's member slot. */
+  readonly self: number;
+  /** Called once for each sample. */
+  readonly events?: (nowMs: number) => readonly NewEvent[];
+  readonly look: () => {
+    readonly core: Pick<
+      CoreStatus,
+      'believedLeader' | 'leaderBallot' | 'quorumConnected' | 'decidedUpTo' | 'appliedUpTo' | 'undecidedSlots' | 'peers'
+    >;
+    readonly pendingRequests: number;
+    readonly watchers: number;
+    readonly dataBytes: number;
+    readonly inMaintenance: number;
+    readonly generation: number;
+    readonly caughtUpAtUnixMs: number | null;
+    readonly isDiskFull: boolean;
+    readonly isMemoryShort: boolean;
+    readonly serving: ServingReport;
+  };
+}
+
+export class RecorderSampler {
+  readonly #parts: SamplerParts;
+  readonly #circumstances: Circumstances;
+  readonly #toldAtMs = new Map<NewEvent['kind'], number>();
+  #sampledAtMs: number | null = null;
+  #dueAtMs = 0;
+  /** Wall clock minus monotonic clock. */
+  #clockGapMs: number | null = null;
+
+  constructor(parts: SamplerParts) {
+    this.#parts = parts;
+    this.#circumstances = new Circumstances(parts.recorder);
+  }
+
+  /** Call it after the tally's `onTick`, so that a pause is in the sample that covers it. `nowMs` is monotonic. */
+  onTick(nowMs: number): void {
+    if (nowMs < this.#dueAtMs) return;
+    this.#dueAtMs = (nowMs - this.#dueAtMs < SAMPLE_MS / 4 ? this.#dueAtMs : nowMs) + SAMPLE_MS;
+    const measured = this.#measure(nowMs);
+    this.#sampledAtMs = nowMs;
+    this.#watchClock();
+    // The first call only begins the counting.
+    if (measured.spanMs === 0) return;
+    this.#parts.recorder.sample(measured);
+    this.#circumstances.onSample(measured, this.#parts.alarms.list(), nowMs);
+    for (const event of this.#parts.events?.(nowMs) ?? []) this.#tell(event);
+    for (const event of overLimits(measured, this.#parts.tally.failure)) {
+      if (nowMs - (this.#toldAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;
+      this.#toldAtMs.set(event.kind, nowMs);
+      this.#tell(event);
+    }
+  }
+
+  #measure(nowMs: number): Measurement {
+    const { recorder, tally, look, self } = this.#parts;
+    const { core, isDiskFull, isMemoryShort, serving, ...sizes } = look();
+    const { figures, traffic } = tally.clients.endSecond();
+    if (traffic !== null) recorder.traffic(traffic);
+    const spanMs = nowMs - (this.#sampledAtMs ?? nowMs);
+    const { peers, ...counted } = tally.take(nowMs, core.peers);
+    return {
+      spanMs,
+      believedLeader: core.believedLeader,
+      leaderBallot: core.leaderBallot,
+      hasQuorum: Number(core.quorumConnected),
+      decidedUpTo: core.decidedUpTo,
+      appliedUpTo: core.appliedUpTo,
+      undecidedSlots: core.undecidedSlots,
+      isDiskFull: Number(isDiskFull),
+      isMemoryShort: Number(isMemoryShort),
+      ...sizes,
+      ...figures,
+      ...counted,
+      ...servingFigures(serving, self),
+      peers: peers.map((peer) => ({ ...peer, probe: probeFigure(serving.probes, peer.memberSlot) })),
+      ...recorder.host.take(spanMs),
+    };
+  }
+
+  #watchClock(): void {
+    const beforeMs = performance.now();
+    const gapMs = Date.now() - beforeMs;
+    // The process was stalled between the two readings.
+    if (performance.now() - beforeMs > CLOCK_STEP_MS / 10) return;
+    const ms = Math.round(gapMs - (this.#clockGapMs ?? gapMs));
+    this.#clockGapMs = gapMs;
+    if (Math.abs(ms) < CLOCK_STEP_MS) return;
+    this.#tell({
+      kind: 'clockStepped',
+      ms,
+      text: `saw its clock jump ${ms < 0 ? 'back' : 'ahead'} by ${Math.abs(ms)} ms`,
+    });
+  }
+
+  #tell(event: NewEvent): void {
+    this.#parts.recorder.event(event);
+    this.#parts.logger.warn({ event: event.kind }, event.text);
+  }
+}
+
+function* overLimits(measured: Measurement, failure: string): Generator<NewEvent> {
+  const { failedWrites, spanMs, cpuRunMs, cpuWaitMs } = measured;
+  const syncMs = Math.round(measured.longestSyncMs ?? 0);
+  const pauseMs = measured.longestPauseMs ?? 0;
+  if (syncMs - pauseMs >= SLOW_SYNC_MS)
+    yield { kind: 'slowSync', ms: syncMs, text: `waited ${syncMs} ms for a sync of its log` };
+  if (pauseMs >= LONG_PAUSE_MS || (measured.lateMs ?? 0) - (cpuRunMs ?? spanMs) > spanMs / 2) {
+    const cpu =
+      cpuRunMs === null ? '' : `; of ${Math.round(spanMs)} ms it ran ${cpuRunMs} and waited ${cpuWaitMs} for a CPU`;
+    yield { kind: 'loopPaused', ms: pauseMs, text: `stood still for up to ${pauseMs} ms${cpu}` };
+  }
+  if (failedWrites)
+    yield { kind: 'writesFailed', text: `refused or gave up ${failedWrites} of its clients' writes (${failure})` };
+}

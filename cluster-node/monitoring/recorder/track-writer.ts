@@ -1,0 +1,91 @@
+/** Appends lines to the files of one track. Lines that the disk does not accept wait in memory, up to a limit. */
+import { appendFileSync } from 'node:fs';
+import { appendFile, rm, stat, statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { makeFolder, syncFolder } from '../../storage/files.ts';
+import { FILE_BYTES, fileNumbers, filePath, keptFiles, type Track } from './format.ts';
+
+/** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
+const MOST_WAITING_BYTES = FILE_BYTES;
+/** With less free space than four segments of the log, a track shrinks to two files. */
+const SCARCE_BYTES = 64 * 2 ** 20;
+const FILES_WHEN_SCARCE = 2;
+
+export class TrackWriter {
+  /** Lines that were never written. The owner resets it. */
+  dropped = 0;
+  readonly #folder: string;
+  readonly #track: Track;
+  readonly #waiting: Buffer[] = [];
+  #waitingBytes = 0;
+  /** null: the folder must be scanned first. */
+  #file: { readonly path: string; bytes: number; isNameSynced?: boolean } | null = null;
+  #isSynced = true;
+
+  constructor(folder: string, track: Track) {
+    this.#folder = folder;
+    this.#track = track;
+  }
+
+  add(line: string): void {
+    const bytes = Buffer.from(line);
+    this.#waiting.push(bytes);
+    this.#waitingBytes += bytes.length;
+    for (; this.#waitingBytes > MOST_WAITING_BYTES; this.dropped++) this.#forget(1);
+  }
+
+  /** One call at a time. Throws the system's error; the lines are then written again, and readers skip repeated ones. */
+  async write({ sync }: { readonly sync: boolean }): Promise<void> {
+    const last = this.#waiting.at(-1);
+    // The first call makes the file even without a line, so that `writeAtExit` has one.
+    if (this.#file !== null && last === undefined && (this.#isSynced || !sync)) return;
+    const batch = Buffer.concat(this.#waiting);
+    try {
+      if (this.#file === null || this.#file.bytes + batch.length > FILE_BYTES)
+        this.#file = await this.#fileWithRoom(batch.length);
+      await appendFile(this.#file.path, batch, { mode: 0o600, flush: sync });
+      this.#file.bytes += batch.length;
+      if (sync && !this.#file.isNameSynced) {
+        await syncFolder(this.#folder);
+        await syncFolder(dirname(this.#folder));
+        this.#file.isNameSynced = true;
+      }
+    } catch (error) {
+      this.#file = null;
+      throw error;
+    }
+    this.#isSynced = sync;
+    if (last !== undefined) this.#forget(this.#waiting.indexOf(last) + 1);
+  }
+
+  /** For the end of the process, when nothing asynchronous runs any more. */
+  writeAtExit(): void {
+    try {
+      if (this.#file !== null && this.#waitingBytes > 0) appendFileSync(this.#file.path, Buffer.concat(this.#waiting));
+    } catch {
+      // The node must end with its own exit code, even on a bad disk.
+    }
+  }
+
+  #forget(lines: number): void {
+    for (const { length } of this.#waiting.splice(0, lines)) this.#waitingBytes -= length;
+  }
+
+  async #fileWithRoom(wantedBytes: number): Promise<{ path: string; bytes: number }> {
+    const pathOf = (number: number) => filePath(this.#folder, this.#track, number);
+    await makeFolder(this.#folder);
+    const numbers = await fileNumbers(this.#folder, this.#track);
+    const newest = numbers.at(-1);
+    if (newest !== undefined) {
+      const { size } = await stat(pathOf(newest));
+      if (size + wantedBytes <= FILE_BYTES) return { path: pathOf(newest), bytes: size };
+    }
+    const { bavail, bsize } = await statfs(this.#folder);
+    const kept = bavail * bsize < SCARCE_BYTES ? FILES_WHEN_SCARCE : keptFiles[this.#track];
+    for (const number of numbers.slice(0, 1 - kept)) await rm(pathOf(number), { force: true });
+    const path = pathOf((newest ?? 0) + 1);
+    // Fails if something other than a file has this name. Opening a pipe would block for ever.
+    await appendFile(path, '', { flag: 'ax', mode: 0o600 });
+    return { path, bytes: 0 };
+  }
+}

@@ -1,0 +1,27 @@
+/** Checks whether a node answers on its admin socket, whether a supervisor or systemd runs it. */
+import { adminCalls } from '../../shared/contract/calls/admin.ts';
+import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
+
+export const STILL_READING = 'it runs and is still reading its log; it answers when that is done';
+
+export function unknownState(nodeId: string, reason: string): ServiceState {
+  return { nodeId, state: 'unknown', pid: null, restarts: 0, reason };
+}
+
+/** Whether the node answers calls or, if it is still starting, what it says it is doing; null: no answer. */
+export async function lookAtAdmin(folder: {
+  readonly adminSocket: string;
+}): Promise<{ readonly starting: string | null } | null> {
+  try {
+    // Not `sample`: that would begin a new interval of the node's percentiles.
+    const { result } = adminCalls.listFaults;
+    const socketPath = folder.adminSocket;
+    await callSocket({ socketPath, call: 'listFaults', params: {}, result, timeoutMs: limitMs.answerInSample });
+    return { starting: null };
+  } catch (error) {
+    const isStarting = error instanceof CallFailedError && error.callError.kind === 'starting';
+    return isStarting ? { starting: error.message } : null;
+  }
+}

@@ -1,0 +1,167 @@
+/** Every call of contract/agent.ts and what it does on this host. */
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import type { z } from 'zod';
+import {
+  type AgentCall,
+  type AgentMessage,
+  type AgentParams,
+  type AgentResult,
+  agentCalls,
+  agentRequestSchema,
+  type NodeCall,
+  nodeCalls,
+} from '../../shared/contract/calls/agent.ts';
+import type { HostPlace } from '../../shared/contract/host/host-layout.ts';
+import { busiestPrograms } from '../../monitoring/recorder/neighbours.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { askNode } from './ask-node.ts';
+import { KeyedQueue, singleFlight, within } from '../../server/process/bounded.ts';
+import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
+import { limitMs } from './limits.ts';
+import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
+import type { NodeService } from './node-service.ts';
+import { sourceAddresses } from './packets/addresses.ts';
+import { endPacketFaults } from './packets/packet-faults.ts';
+import { endPause, pauseNode } from './pauses.ts';
+import { recordingPage } from './recording.ts';
+import { removeNode } from './remove-node.ts';
+import { serviceOf, stateOfFound } from './service.ts';
+
+const DOWNTIME_TIMEOUT_MS = 2_000;
+
+type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => Promise<AgentResult<C>> };
+
+/** Answers one request; never throws. Returns null for a line that has no request id and so cannot be answered. */
+export type Answer = (line: string) => Promise<Extract<AgentMessage, { kind: 'reply' }> | null>;
+
+export function answerCalls(place: HostPlace): Answer {
+  const actions = agentActions(place);
+  return async (line) => {
+    let id: number | null = null;
+    try {
+      const request: unknown = JSON.parse(line);
+      id = requestId(request);
+      if (id === null) return null;
+      return { kind: 'reply', id, ok: true, result: await dispatch(actions, request) };
+    } catch (error) {
+      if (id === null) return null;
+      const failure = error instanceof CallFailedError ? error : failCall('failed', String(error));
+      return { kind: 'reply', id, ok: false, error: failure.callError };
+    }
+  };
+}
+
+function requestId(request: unknown): number | null {
+  const id = (request as { id?: unknown } | null)?.id;
+  return Number.isSafeInteger(id) ? (id as number) : null;
+}
+
+function dispatch(actions: Actions, request: unknown): Promise<unknown> {
+  const { call, params } = parse(agentRequestSchema, request, 'the request');
+  if (!Object.hasOwn(agentCalls, call)) throw failCall('badRequest', `there is no call '${call}'`);
+  return run(actions, call as AgentCall, params);
+}
+
+function run<C extends AgentCall>(actions: Actions, call: C, params: unknown): Promise<AgentResult<C>> {
+  const schema = agentCalls[call].params as unknown as z.ZodType<AgentParams<C>>;
+  return actions[call](parse(schema, params, `the parameters of '${call}'`));
+}
+
+function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || 'as a whole'}: ${issue.message}`);
+  throw failCall('badRequest', `${what} are not as agreed: ${faults.join('; ')}`);
+}
+
+const measurePrograms = singleFlight(() =>
+  Promise.all((['cpu', 'memory', 'disk'] as const).map((resource) => busiestPrograms(resource))),
+);
+
+function agentActions(place: HostPlace): Actions {
+  // Changes to one node are carried out in the order of their requests.
+  const perNode = new KeyedQueue();
+  const change = <T>(nodeId: string, job: (service: NodeService, folder: NodeFolder) => Promise<T>) =>
+    perNode.run(nodeId, async () => {
+      const folder = await openFolder(place, nodeId);
+      // A paused node could neither shut down cleanly nor answer.
+      await endPause(folder);
+      // A disk that hangs must not keep an operator from stopping the node.
+      await within(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
+      return job(serviceOf(folder), folder);
+    });
+  return {
+    clock: async () => ({ unixMs: Date.now() }),
+    busiest: async () => ({ programs: (await onDisk(measurePrograms(), 'reading the processes')).flat() }),
+    nodes: async () => {
+      const found = await onDisk(listNodeFolders(place), 'listing the nodes');
+      return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'looking at the nodes') };
+    },
+    start: ({ nodeId }) => change(nodeId, (service) => service.start()),
+    stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
+    restart: ({ nodeId }) =>
+      change(nodeId, async (service, folder) => {
+        // A fault that could not be ended stays listed.
+        await endPacketFaults(folder).catch(() => false);
+        return service.restart();
+      }),
+    kill: ({ nodeId }) => change(nodeId, (service) => service.kill()),
+    remove: (params) => perNode.run(params.nodeId, () => removeNode({ place, ...params })),
+    logTail: async ({ nodeId, lines }) => {
+      const folder = await openFolder(place, nodeId);
+      return { lines: await fromLog(folder, serviceOf(folder).tailLog(lines)) };
+    },
+    recording: async ({ nodeId, ...request }) =>
+      onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
+    logPage: async ({ nodeId, ...request }) => {
+      const folder = await openFolder(place, nodeId);
+      return fromLog(folder, serviceOf(folder).logPage(request));
+    },
+    injectFault: async ({ nodeId, aim, lease: { fault, ...lease } }) => {
+      if (fault.kind === 'pause')
+        return perNode.run(nodeId, async () => pauseNode(await openFolder(place, nodeId), { ...lease, fault }));
+      return injectFault(await openFolder(place, nodeId), { ...lease, fault }, aim);
+    },
+    sourceAddresses: async ({ towards }) => ({ sources: await sourceAddresses(towards) }),
+    healFault: async ({ nodeId, faultId }) => {
+      if (await endPacketFaults(await openFolder(place, nodeId), faultId)) return { healed: true };
+      // Queued, because a pause requested earlier may not have begun yet.
+      const endIt = async () => endPause(await openFolder(place, nodeId), faultId);
+      if (await perNode.run(nodeId, endIt)) return { healed: true };
+      return healInNode(await openFolder(place, nodeId), faultId);
+    },
+    listFaults: async ({ nodeId }) => listFaults(await openFolder(place, nodeId)),
+    ...nodeActions(place),
+  };
+}
+
+/** Forwards each of `nodeCalls` to the node's admin socket. */
+function nodeActions(place: HostPlace): Pick<Actions, NodeCall> {
+  const ask = async (call: NodeCall, { nodeId, ...given }: { nodeId: string; [name: string]: unknown }) => {
+    const { field } = nodeCalls[call];
+    const params = (field === null ? given : given[field]) as { readonly timeoutMs?: number };
+    // The node itself ends the call after `timeoutMs`; the extra time covers the round trip.
+    const timeoutMs = (params.timeoutMs ?? 0) + limitMs.answer;
+    return askNode(await openFolder(place, nodeId), { call, params, timeoutMs });
+  };
+  const calls = Object.keys(nodeCalls) as NodeCall[];
+  const actions = calls.map((call) => [call, (params: AgentParams<NodeCall>) => ask(call, params)]);
+  return Object.fromEntries(actions) as Pick<Actions, NodeCall>;
+}
+
+function openFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
+  return onDisk(openNodeFolder(place, nodeId), `reading the folder of ${nodeId}`);
+}
+
+/** A read of the journal has its own patience. */
+function fromLog<T>({ keeper, nodeId }: NodeFolder, work: Promise<T>): Promise<T> {
+  return keeper === 'systemd' ? work : onDisk(work, `reading the log of ${nodeId}`);
+}
+
+async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
+  const late = Symbol('late');
+  const done = await within(work, limitMs.disk, late);
+  if (done === late)
+    throw failCall('timeout', `${what} took longer than ${formatDuration(limitMs.disk)}: the disk may hang`);
+  return done;
+}

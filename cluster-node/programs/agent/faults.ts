@@ -1,0 +1,83 @@
+/** Injects, lists and heals the faults of a node: in its process, in its downtime file, in the kernel, and its pause. */
+import { unlink } from 'node:fs/promises';
+import type { AgentResult } from '../../shared/contract/calls/agent.ts';
+import { type ActiveFault, asKernelFault, endsProcess, type FaultLease } from '../../shared/contract/faults/fault.ts';
+import type { PacketAim } from '../../shared/contract/faults/fault-traffic.ts';
+import { readDowntime, remainingMsOf } from '../supervisor/downtime-note.ts';
+import { identify } from '../supervisor/process-identity.ts';
+import { findRecorded } from '../supervisor/run-records.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { askNode } from './ask-node.ts';
+import type { NodeFolder } from './node-folders.ts';
+import { resolved } from './packets/addresses.ts';
+import { injectInKernel, listPacketFaults } from './packets/packet-faults.ts';
+import { pauseOf } from './pauses.ts';
+
+const timeoutMs = 5_000;
+
+/** Gives the fault to the kernel or to the node. */
+export async function injectFault(folder: NodeFolder, lease: FaultLease, aim?: PacketAim): Promise<ActiveFault> {
+  const given = lease.fault;
+  const fault = 'networks' in given ? { ...given, networks: await resolved(given.networks) } : given;
+  const inKernel = asKernelFault(fault);
+  return inKernel
+    ? injectInKernel(folder, { ...lease, fault: inKernel }, aim)
+    : injectInNode(folder, { ...lease, fault });
+}
+
+async function injectInNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
+  const needsSupervisor = folder.keeper === 'supervisor' && endsProcess(lease.fault.kind);
+  if (needsSupervisor && !(await findRecorded(folder.nodeDir, 'supervisor'))) {
+    const message = `node ${folder.nodeId} has no supervisor, so nothing would start it after the fault`;
+    throw failCall('refused', message, 'start the node, which gives it one, then try again');
+  }
+  return askNode(folder, { call: 'injectFault', params: lease, timeoutMs });
+}
+
+export async function healInNode(folder: NodeFolder, faultId: string): Promise<AgentResult<'healFault'>> {
+  if (await endDowntime(folder, faultId)) return { healed: true };
+  if (await pauseOf(folder))
+    throw failCall('refused', `node ${folder.nodeId} is paused and can heal nothing now`, 'end the pause first');
+  try {
+    return await askNode(folder, { call: 'healFault', params: { faultId }, timeoutMs });
+  } catch (error) {
+    // A failing disk may have ended the process meanwhile.
+    if (await endDowntime(folder, faultId)) return { healed: true };
+    throw error;
+  }
+}
+
+export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listFaults'>> {
+  const onHost = async () => [...(await downtimeOf(folder)), ...(await listPacketFaults(folder))];
+  const pause = await pauseOf(folder);
+  if (pause) return { faults: [pause, ...(await onHost())], isComplete: false };
+  try {
+    const { faults } = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
+    return { faults: [...faults, ...(await onHost())], isComplete: true };
+  } catch (error) {
+    const faults = await onHost();
+    const kind = error instanceof CallFailedError ? error.callError.kind : null;
+    if (faults.length === 0) throw error;
+    return { faults, isComplete: kind === 'notRunning' || kind === 'starting' };
+  }
+}
+
+/** The fault that keeps the node down or crashing, if there is one. */
+export async function downtimeOf(folder: NodeFolder): Promise<ActiveFault[]> {
+  const note = await readDowntime(folder.downtimePath);
+  if (note === null) return [];
+  const { faultId, fault, node } = note;
+  const hasBitten = identify(node.pid)?.startTime !== node.startTime;
+  return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten }];
+}
+
+/** False when there is no downtime, or not the one that is named. */
+export async function endDowntime({ downtimePath }: NodeFolder, faultId?: string): Promise<boolean> {
+  const note = await readDowntime(downtimePath);
+  if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;
+  // Unlike `rm`, this is one system call, whatever the node's user puts in the file's place.
+  await unlink(downtimePath).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
+  return true;
+}

@@ -1,0 +1,274 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { drivesSchema, hardwareSchema } from '../../../shared/contract/host/hardware.ts';
+import { parseDrive } from '../../../shared/formats/smartctl.ts';
+import { readHardware } from '../../../monitoring/hardware/hardware.ts';
+import { parseMdstat } from '../../../monitoring/hardware/mdstat.ts';
+import { SlowReader } from './slow-reader.ts';
+import { controllersIn, typesBehind } from '../../../monitoring/hardware/controllers.ts';
+import { disksIn, readDrives, type SmartParts } from '../../../monitoring/hardware/smart-reader.ts';
+
+/** See captures/README.md for where they come from. */
+const capture = (name: string) => readFileSync(new URL(`captures/${name}`, import.meta.url), 'utf8');
+/** See test/fixtures/hardware/README.md. */
+const written = (name: string) =>
+  readFileSync(new URL(`../../../../test/fixtures/hardware/${name}`, import.meta.url), 'utf8');
+const at = { device: '/dev/sda', type: 'auto' };
+const valueOf = (drive: ReturnType<typeof parseDrive>, key: string) =>
+  drive.attributes.find((attribute) => attribute.key === key)?.value;
+
+describe('what smartctl answers (captures)', () => {
+  it('of an ATA drive', () => {
+    const drive = parseDrive(capture('smart-ata.json'), at);
+    expect(drive).toMatchObject({
+      type: 'sat',
+      model: 'ST3200820AS',
+      powerOnHours: 100_216,
+      celsius: 35,
+      passed: true,
+    });
+    expect([valueOf(drive, 'ata-5'), valueOf(drive, 'ata-199'), drive.unknown]).toEqual([0, 0, null]);
+    expect(drive.attributes.find(({ key }) => key === 'ata-5')).toMatchObject({ normalised: 100, threshold: 36 });
+  });
+
+  it('of an NVMe drive', () => {
+    const drive = parseDrive(capture('smart-nvme.json'), at);
+    expect(drive).toMatchObject({ protocol: 'NVMe', celsius: 29, passed: true, unknown: null });
+    expect([valueOf(drive, 'nvme-percentage-used'), valueOf(drive, 'nvme-media-errors')]).toEqual([16, 0]);
+  });
+
+  it('of a SAS drive behind a MegaRAID controller', () => {
+    const drive = parseDrive(capture('smart-megaraid.json'), { device: '/dev/bus/0', type: 'megaraid,0' });
+    expect(drive).toMatchObject({ type: 'megaraid,0', model: 'TOSHIBA AL15SEB24EQY', celsius: 32, passed: true });
+    expect([valueOf(drive, 'scsi-grown-defects'), valueOf(drive, 'scsi-read-corrected')]).toEqual([0, 4]);
+  });
+
+  it('of a virtual disk: nothing, and why', () => {
+    const drive = parseDrive(capture('smart-virtual.json'), at);
+    expect(drive).toMatchObject({ passed: null, unknown: 'smartctl says: /dev/vda: Unable to detect device type' });
+    expect(parseDrive('', at).unknown).toBe('smartctl gave an answer that is not understood');
+  });
+});
+
+describe('what smartctl answers (written after its sources)', () => {
+  it.each(['7.3', '7.4'])('of a SAS drive with flash, by version %s: errors and wear', (version) => {
+    const drive = parseDrive(written(`smart-sas-ssd-${version}.json`), at);
+    expect([valueOf(drive, 'scsi-percentage-used'), valueOf(drive, 'scsi-read-uncorrected')]).toEqual([87, 2]);
+    expect(drive.isFlash).toBe(true);
+  });
+
+  it('of a drive that packs several numbers into one', () => {
+    const drive = parseDrive(written('smart-seagate-packed.json'), at);
+    expect(['ata-5', 'ata-187', 'ata-190'].map((key) => valueOf(drive, key))).toEqual([0, 0, 55]);
+    expect(drive.attributes.map(({ isPrefail }) => isPrefail)).toEqual([true, false, false, false]);
+  });
+});
+
+describe('looking for drives', () => {
+  const answers = (
+    table: Readonly<Record<string, string>>,
+    disks: { name: string; vendor: string; model: string }[],
+  ) => {
+    const asked: string[] = [];
+    const parts: SmartParts = {
+      run: async (args) => {
+        const key = args.filter((word) => !/^--(json|nocheck|info|health|attributes|log|device)/.test(word)).join(' ');
+        asked.push(key);
+        return table[key] ?? capture('smart-virtual.json');
+      },
+      disks: async () => disks,
+      controllers: async () => [],
+      nowMs: () => 0,
+    };
+    return { parts, asked };
+  };
+
+  it('asks what smartctl finds by itself, and not the volume of its controller', async () => {
+    const scan = {
+      '--scan-open': capture('smart-scan-megaraid.json'),
+      'megaraid,0 /dev/bus/0': capture('smart-megaraid.json'),
+    };
+    const { parts, asked } = answers(scan, [{ name: 'sda', vendor: 'DELL', model: 'PERC H730' }]);
+    const drives = drivesSchema.parse(await readDrives(parts));
+    expect(drives.found.map(({ type, unknown }) => [type, unknown === null])).toEqual([
+      ['megaraid,0', true],
+      ['megaraid,1', false],
+    ]);
+    expect(asked).not.toContain('/dev/sda');
+  });
+
+  it('asks behind a volume that the scan lists, and never calls the volume well', async () => {
+    const volume = { smartctl: {}, scsi_model_name: 'HPE LOGICAL VOLUME', smart_status: { passed: true } };
+    const table = {
+      '--scan-open': JSON.stringify({ devices: [{ name: '/dev/sda', type: 'scsi' }] }),
+      'scsi /dev/sda': JSON.stringify(volume),
+    };
+    expect((await readDrives(answers(table, []).parts)).found).toMatchObject([{ device: '/dev/sda', passed: null }]);
+    const { parts } = answers({ ...table, 'cciss,1 /dev/sda': capture('smart-megaraid.json') }, []);
+    expect((await readDrives(parts)).found).toMatchObject([{ model: 'TOSHIBA AL15SEB24EQY' }]);
+  });
+
+  it('tries the types of the controller where smartctl finds nothing', async () => {
+    const table = { 'megaraid,2 /dev/sda': capture('smart-megaraid.json') };
+    const { parts, asked } = answers(table, [{ name: 'sda', vendor: 'AVAGO', model: 'MR9361' }]);
+    const { found } = await readDrives(parts);
+    expect(found).toMatchObject([{ device: '/dev/sda', passed: true }]);
+    expect(asked.at(-1)).toBe('megaraid,6 /dev/sda');
+  });
+
+  it('says of a disk that tells nothing why, and that smartctl is missing', async () => {
+    const { parts } = answers({}, [{ name: 'vda', vendor: '', model: '' }]);
+    const why = expect.stringContaining('Unable to detect') as string;
+    expect((await readDrives(parts)).found).toMatchObject([{ device: '/dev/vda', passed: null, unknown: why }]);
+    expect(await readDrives({ ...parts, run: async () => null })).toEqual({
+      found: [],
+      unknown: 'smartctl is not installed there (package smartmontools)',
+    });
+  });
+
+  it('tells an NVMe drive once, and one that is reached by two paths', async () => {
+    const scan = { '--scan-open': written('smart-scan-nvme.json'), 'nvme /dev/nvme0': capture('smart-nvme.json') };
+    const nvme = answers(scan, [{ name: 'nvme0n1', vendor: '', model: '' }]);
+    expect((await readDrives(nvme.parts)).found).toMatchObject([{ device: '/dev/nvme0', passed: true }]);
+    expect(nvme.asked).toEqual(['--scan-open', 'nvme /dev/nvme0']);
+    const [one, other] = [written('smart-sas-ssd-7.3.json'), written('smart-sas-ssd-7.3.json')];
+    const disk = { vendor: 'SAMSUNG', model: 'MZILT960HBHQ' };
+    const paths = answers({ '/dev/sda': one, '/dev/sdb': other }, [
+      { name: 'sda', ...disk },
+      { name: 'sdb', ...disk },
+    ]);
+    expect((await readDrives(paths.parts)).found.map(({ device }) => device)).toEqual(['/dev/sda']);
+  });
+
+  it('asks 3ware and Areca controllers under devices of their own', async () => {
+    const volumes = [{ name: 'sda', vendor: 'Areca', model: 'ARC-1882' }];
+    const { parts, asked } = answers({ 'areca,2 /dev/sg3': capture('smart-ata.json') }, volumes);
+    const drives = await readDrives({
+      ...parts,
+      controllers: async () => [{ device: '/dev/sg3', types: [['areca,1', 'areca,2', 'areca,3']] }],
+    });
+    expect(drives.found).toMatchObject([{ device: '/dev/sg3', model: 'ST3200820AS' }]);
+    expect(asked).not.toContain('/dev/sda');
+  });
+
+  it.each([
+    ['DELL', 'PERC H730 Mini', 'megaraid,0'],
+    ['HP', 'LOGICAL VOLUME', 'cciss,0'],
+    ['Adaptec', 'Array', 'aacraid,0,0,0'],
+    ['ATA', 'WDC WD20EFRX', 'sat'],
+  ])('%s %s is tried as %s first', (vendor, model, type) => {
+    expect(typesBehind(vendor, model)[0]).toBe(type);
+  });
+});
+
+describe('software RAID in the way of firmware (written after the sources)', () => {
+  it('tells the arrays, and not the container that holds their metadata', () => {
+    expect(parseMdstat(written('mdstat-imsm.txt')).map(({ name, isActive }) => [name, isActive])).toEqual([
+      ['md126', true],
+      ['md125', false],
+    ]);
+  });
+});
+
+describe('software RAID (capture)', () => {
+  it('tells whole, degraded, rebuilding and inactive arrays apart', () => {
+    expect(
+      Object.fromEntries(parseMdstat(capture('mdstat.txt')).map(({ name, ...rest }) => [name, rest])),
+    ).toMatchObject({
+      md3: { level: 'raid6', isActive: true, disks: 8, working: 8, action: null },
+      md4: { level: 'raid1', isActive: false },
+      md6: { disks: 2, working: 1, action: 'recovery', progressRatio: 0.085 },
+      md7: { level: 'raid6', disks: 4, working: 3, action: null },
+      md9: { action: 'resync', progressRatio: null },
+      md10: { level: 'raid0', disks: null, working: null },
+      md11: { level: 'raid1', isActive: true, disks: 2, working: 2 },
+    });
+    expect(parseMdstat('Personalities : \nunused devices: <none>\n')).toEqual([]);
+  });
+});
+
+describe('the kernel’s folders (made up after its documentation)', () => {
+  const root = mkdtempSync(join(tmpdir(), 'sy-sys-'));
+  afterAll(() => rmSync(root, { recursive: true }));
+  const put = (path: string, text: string) => {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), `${text}\n`);
+  };
+
+  it('are all unknown where there is nothing, each with its reason', async () => {
+    const nothing = hardwareSchema.parse(await readHardware({ sys: join(root, 'none'), proc: join(root, 'none') }));
+    expect(Object.values(nothing).map(({ found, unknown }) => [found.length, typeof unknown])).toEqual([
+      [0, 'string'],
+      [0, 'string'],
+      [0, 'string'],
+    ]);
+  });
+
+  it('name disks without the paths to them, and controllers by the device that answers for them', async () => {
+    for (const disk of ['nvme0n1', 'nvme0c0n1', 'dm-0', 'md127', 'loop0', 'sda'])
+      put(`block/${disk}/device/model`, 'A');
+    expect((await disksIn(root)).map(({ name }) => name).toSorted()).toEqual(['nvme0n1', 'sda']);
+    for (const [host, driver] of ['ahci', '3w-9xxx', '3w-9xxx'].entries())
+      put(`class/scsi_host/host${host}/proc_name`, driver);
+    put('class/scsi_generic/sg0/device/type', '0');
+    put('class/scsi_generic/sg0/device/vendor', 'Areca');
+    put('class/scsi_generic/sg1/device/type', '3');
+    put('class/scsi_generic/sg1/device/vendor', 'Areca');
+    const found = await controllersIn(root);
+    expect(found.map(({ device, types }) => [device, types[0]?.[0]])).toEqual([
+      ['/dev/twa0', '3ware,0'],
+      ['/dev/twa1', '3ware,0'],
+      ['/dev/sg1', 'areca,1'],
+    ]);
+  });
+
+  it('give temperatures and memory errors', async () => {
+    put('class/hwmon/hwmon0/name', 'coretemp');
+    put('class/hwmon/hwmon0/temp1_input', '61500');
+    put('class/hwmon/hwmon0/temp1_crit', '100000');
+    put('class/hwmon/hwmon0/temp1_label', 'Package id 0');
+    put('class/hwmon/hwmon0/temp2_input', '58000');
+    put('class/hwmon/hwmon0/temp2_crit', '65261850');
+    put('devices/system/edac/mc/mc0/ce_count', '12');
+    put('devices/system/edac/mc/mc0/ue_count', '0');
+    put('devices/system/edac/mc/mc0/dimm1/dimm_label', 'CPU_SrcID#0_MC#0_Chan#1_DIMM#0');
+    put('devices/system/edac/mc/mc0/dimm1/dimm_ce_count', '12');
+    put('devices/system/edac/mc/mc0/dimm0/dimm_ce_count', '0');
+    const read = await readHardware({ sys: root, proc: root });
+    expect(read.temperatures.found).toEqual([
+      { sensor: 'coretemp Package id 0', celsius: 61.5, criticalCelsius: 100 },
+      { sensor: 'coretemp temp2', celsius: 58, criticalCelsius: null },
+    ]);
+    const modules = [{ label: 'CPU_SrcID#0_MC#0_Chan#1_DIMM#0', corrected: 12, uncorrected: 0 }];
+    expect(read.memory.found).toEqual([{ name: 'mc0', corrected: 12, uncorrected: 0, modules }]);
+  });
+});
+
+describe('what is read seldom', () => {
+  it('is given once, again where it did not arrive, and read anew when it is time', async () => {
+    let now = 0;
+    let reads = 0;
+    const done = Promise.withResolvers<void>();
+    const reader = new SlowReader({
+      read: async () => {
+        reads += 1;
+        done.resolve();
+        return { reads };
+      },
+      everyMs: 1000,
+      nowMs: () => now,
+      log: () => {},
+    });
+    expect(reader.news).toBeNull();
+    await done.promise;
+    await Promise.resolve();
+    const first = reader.news;
+    expect([first, reader.news]).toEqual([{ reads: 1 }, { reads: 1 }]);
+    reader.given(first);
+    expect([reader.news, reads]).toEqual([null, 1]);
+    now = 1000;
+    expect([reader.news, reads]).toEqual([null, 2]);
+  });
+});

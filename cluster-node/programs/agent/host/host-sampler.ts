@@ -1,0 +1,205 @@
+/**
+ * Figures of the host. Files under /proc are read directly: the kernel answers them from memory. Anything that touches
+ * a disk goes through the thread pool with a deadline, one such job at a time. Where there is no /proc every figure is
+ * unknown.
+ */
+import { existsSync } from 'node:fs';
+import { realpath, statfs } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
+import { type Devices, DEVICES_EVERY_MS } from '../../../shared/contract/host/devices.ts';
+import type { Drives, Hardware } from '../../../shared/contract/host/hardware.ts';
+import type { DiskSample, HostSample } from '../../../shared/contract/calls/sample.ts';
+import { inTurn } from '../../../monitoring/metrics/kernel-files.ts';
+import { countersOfMount, devicesOfMount } from '../../../monitoring/metrics/mount-devices.ts';
+import { singleFlight, within } from '../../../server/process/bounded.ts';
+import { readHardware } from '../../../monitoring/hardware/hardware.ts';
+import * as proc from '../../../monitoring/metrics/proc.ts';
+import * as rates from '../../../monitoring/metrics/rates.ts';
+import { readMemory, readProc } from '../../../monitoring/metrics/read-proc.ts';
+import { limitMs } from '../limits.ts';
+import { type DataFolder, nodeDevicesReader } from './node-devices.ts';
+import { SlowReader } from './slow-reader.ts';
+import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
+import { DRIVES_EVERY_MS } from '../../../shared/contract/host/host-report.ts';
+
+const HARDWARE_EVERY_MS = 10_000;
+const MOST_DISKS = 12;
+
+interface Reading {
+  readonly atMs: number;
+  readonly cpu: proc.CpuTimes | null;
+  readonly interfaces: readonly proc.InterfaceBytes[];
+  readonly disks: readonly proc.DiskCounters[];
+}
+
+interface Space {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  readonly inodesTotal: number | null;
+  readonly inodesFree: number | null;
+}
+
+/** The mounts to report, and whether one holds data. */
+interface WatchedMount {
+  readonly mount: proc.Mount;
+  readonly holdsData: boolean;
+  readonly devices: readonly string[];
+}
+
+export class HostSampler {
+  #previous: Reading | null = null;
+  #folders: readonly DataFolder[] = [];
+  /** What the last search for mounts had as input, and what it found. */
+  #mounts: { readonly input: string; readonly watched: readonly WatchedMount[] } | null = null;
+  readonly #findMounts = singleFlight(async () => {
+    const [table, paths] = [readProc('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
+    // The members of btrfs and ZFS change without a change of the table.
+    const input = [table, ...paths, Math.floor(performance.now() / DEVICES_EVERY_MS)].join();
+    if (this.#mounts?.input === input) return this.#mounts.watched;
+    const watched = await findMounts(proc.parseMounts(table), paths);
+    if (watched.some(({ holdsData }) => holdsData)) this.#mounts = { input, watched };
+    return watched;
+  });
+  readonly #spaces = new Map<string, () => Promise<Space>>();
+  readonly #hardware: SlowReader<Hardware>;
+  readonly #drives: SlowReader<Drives>;
+  readonly #devices: SlowReader<Devices[]>;
+
+  constructor(log: (message: string) => void) {
+    const nowMs = () => performance.now();
+    this.#hardware = new SlowReader({ read: () => readHardware(), everyMs: HARDWARE_EVERY_MS, nowMs, log });
+    this.#drives = new SlowReader({ read: () => readDrives(), everyMs: DRIVES_EVERY_MS, nowMs, log });
+    const readDevices = nodeDevicesReader();
+    this.#devices = new SlowReader({ read: () => readDevices(this.#folders), everyMs: DEVICES_EVERY_MS, nowMs, log });
+  }
+
+  /** Called once the sample has been sent, so that one-time readings are not sent again. */
+  given({ hardware, drives, devices }: HostSample): void {
+    this.#hardware.given(hardware);
+    this.#drives.given(drives);
+    this.#devices.given(devices ?? null);
+  }
+
+  /** `folders`: where the nodes of this host keep their data; rates cover the time since the last call. */
+  async sample(folders: readonly DataFolder[]): Promise<HostSample> {
+    this.#folders = folders;
+    const before = this.#previous;
+    const now = takeReading();
+    this.#previous = now;
+    const memory = readMemory();
+    const network = rates.networkRates(before?.interfaces ?? [], now.interfaces, now.atMs - (before?.atMs ?? now.atMs));
+    return {
+      uptimeSeconds: proc.parseUptimeSeconds(readProc('uptime')),
+      cpuRatio: rates.cpuRatio(before?.cpu ?? null, now.cpu),
+      cpuCount: availableParallelism(),
+      load1: proc.parseLoad1(readProc('loadavg')),
+      memoryTotalBytes: memory.totalBytes,
+      memoryAvailableBytes: memory.availableBytes,
+      pressure: {
+        cpu: proc.parsePressure(readProc('pressure/cpu')),
+        memory: proc.parsePressure(readProc('pressure/memory')),
+        io: proc.parsePressure(readProc('pressure/io')),
+      },
+      networkReceiveBytesPerSecond: network.receiveBytesPerSecond,
+      networkSendBytesPerSecond: network.sendBytesPerSecond,
+      disks: await this.#sampleDisks(before, now),
+      hardware: this.#hardware.news,
+      drives: this.#drives.news,
+      devices: folders.length === 0 ? undefined : (this.#devices.news ?? undefined),
+    };
+  }
+
+  async #sampleDisks(before: Reading | null, now: Reading): Promise<DiskSample[]> {
+    const watched = await within(this.#findMounts(), limitMs.diskInSample, []);
+    const elapsedMs = now.atMs - (before?.atMs ?? now.atMs);
+    return Promise.all(
+      watched.map(async ({ mount, holdsData, devices }) => {
+        const space = await this.#spaceOf(mount.mountPoint);
+        const counters = countersOfMount(now.disks, mount, devices);
+        const earlier = countersOfMount(before?.disks ?? [], mount, devices);
+        return {
+          mountPoint: mount.mountPoint,
+          device: mount.source,
+          fileSystem: mount.fileSystem,
+          totalBytes: space?.totalBytes ?? null,
+          freeBytes: space?.freeBytes ?? null,
+          inodesTotal: space?.inodesTotal ?? null,
+          inodesFree: space?.inodesFree ?? null,
+          name: counters?.name ?? null,
+          readOnly: proc.isReadOnly(mount),
+          ...rates.diskRates(earlier, counters, elapsedMs),
+          holdsData,
+        };
+      }),
+    );
+  }
+
+  async #spaceOf(mountPoint: string): Promise<Space | null> {
+    let ask = this.#spaces.get(mountPoint);
+    if (!ask) {
+      ask = singleFlight(() => spaceOf(mountPoint));
+      this.#spaces.set(mountPoint, ask);
+    }
+    return within(ask(), limitMs.diskInSample, null).catch(() => null);
+  }
+}
+
+/** `freeBytes` is what an ordinary user may still write. The total leaves out root's reserve, as the percentage of `df` does. */
+async function spaceOf(mountPoint: string): Promise<Space> {
+  const found = await statfs(mountPoint);
+  return {
+    totalBytes: (found.blocks - found.bfree + found.bavail) * found.bsize,
+    freeBytes: found.bavail * found.bsize,
+    // btrfs and some others do not count inodes.
+    inodesTotal: found.files > 0 ? found.files : null,
+    inodesFree: found.files > 0 ? found.ffree : null,
+  };
+}
+
+function takeReading(): Reading {
+  const interfaces = proc.parseInterfaces(readProc('net/dev'));
+  const withDevice = new Set(
+    interfaces.map(({ name }) => name).filter((name) => existsSync(`/sys/class/net/${name}/device`)),
+  );
+  return {
+    atMs: performance.now(),
+    cpu: proc.parseCpuTimes(readProc('stat')),
+    interfaces: rates.countedInterfaces(interfaces, withDevice),
+    disks: proc.parseDiskCounters(readProc('diskstats')),
+  };
+}
+
+async function findMounts(mounts: readonly proc.Mount[], dataPaths: readonly string[]): Promise<WatchedMount[]> {
+  const data = new Set<proc.Mount>();
+  for (const path of dataPaths) {
+    // A node that never ran has no data folder yet.
+    const mount = await realpath(path).then(
+      (real) => proc.mountOf(mounts, real),
+      () => null,
+    );
+    if (mount) data.add(mount);
+  }
+  const root = proc.mountOf(mounts, '/');
+  const named = new Set([...(root ? [root] : []), ...data]);
+  const watched = new Set([...named, ...otherDevices(mounts, named)]);
+  return inTurn([...watched].slice(0, MOST_DISKS), async (mount) => ({
+    mount,
+    holdsData: data.has(mount),
+    devices: await devicesOfMount(mount),
+  }));
+}
+
+/**
+ * Lists each device once, by its first mount point; further mounts are the same disk. Mounted images (snaps) are not
+ * disks.
+ */
+function otherDevices(mounts: readonly proc.Mount[], named: ReadonlySet<proc.Mount>): proc.Mount[] {
+  const taken = new Set([...named].map(({ deviceNumber }) => deviceNumber));
+  return mounts.filter(({ source, fileSystem, deviceNumber }) => {
+    const isNew = source.startsWith('/dev/') && !IMAGES.has(fileSystem) && !taken.has(deviceNumber);
+    if (isNew) taken.add(deviceNumber);
+    return isNew;
+  });
+}
+
+const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'erofs', 'cramfs', 'devtmpfs']);

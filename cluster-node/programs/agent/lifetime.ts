@@ -1,0 +1,72 @@
+/** Finds what would end a node and leave it down: the end of its login's sessions, or a reboot. */
+import { execFile } from 'node:child_process';
+import { access, readFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import { type HostPlace, lingerFileOf, wantsOf } from '../../shared/contract/host/host-layout.ts';
+import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import { isInSession, killsAtLogout, logindQuestion } from '../../shared/formats/logind.ts';
+import { within } from '../../server/process/bounded.ts';
+import { limitMs } from './limits.ts';
+
+const ASK_AGAIN_AFTER_MS = 60_000;
+/** A sample waits this long for logind. A later one has the answer. */
+const SAMPLE_WAITS_MS = 200;
+
+export class Lifetimes {
+  readonly #place: HostPlace;
+  readonly #user = loginName();
+  #asked: { readonly atMs: number; readonly kills: Promise<boolean> } | null = null;
+
+  constructor(place: HostPlace) {
+    this.#place = place;
+  }
+
+  /** For a node that is down, tells what would hold after a start by this agent. undefined: it outlives both. */
+  async endOf({ nodeId, pid }: ServiceState): Promise<ServiceState['endsAt']> {
+    const { unit } = this.#place.node(nodeId);
+    const isEnabled = await exists(wantsOf(unit));
+    if (unit.scope === 'system') return isEnabled ? undefined : 'reboot';
+    const lingers = await exists(lingerFileOf(this.#user));
+    const cgroups = await cgroupsOf(pid ?? 'self');
+    const isInUnit = pid === null ? await exists(unit.path) : cgroups.includes(`/${unit.name}`);
+    // Without lingering, the login's systemd ends with its last session.
+    if (isInUnit ? !lingers : isInSession(cgroups) && (await this.#kills())) return 'logout';
+    return lingers && isEnabled ? undefined : 'reboot';
+  }
+
+  #kills(): Promise<boolean> {
+    const atMs = performance.now();
+    if (this.#asked === null || atMs > this.#asked.atMs + ASK_AGAIN_AFTER_MS)
+      this.#asked = { atMs, kills: askLogind(this.#user) };
+    return within(this.#asked.kills, SAMPLE_WAITS_MS, false);
+  }
+}
+
+/** Empty if the process is gone. */
+export function cgroupsOf(pid: number | 'self'): Promise<string> {
+  return readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '');
+}
+
+function askLogind(user: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    execFile('busctl', logindQuestion, { timeout: limitMs.answer, killSignal: 'SIGKILL' }, (_error, stdout) =>
+      resolve(killsAtLogout(stdout, user) === true),
+    );
+  });
+}
+
+function loginName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // A container may have no entry for the user.
+    return process.env['USER'] ?? String(process.getuid?.());
+  }
+}
+
+function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
+}

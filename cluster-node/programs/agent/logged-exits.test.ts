@@ -1,0 +1,74 @@
+import { expect, test } from 'vitest';
+import type { RunEnd } from '../../shared/contract/calls/recording.ts';
+import { exitsIn, lastExitIn, withExits } from './logged-exits.ts';
+
+const fatal = (exitCode: number) => JSON.stringify({ level: 60, exitCode, msg: 'in any words' });
+
+/** The record ended at second 100. It is now second 160. */
+function ended(way: RunEnd['way'], lines: Record<number, string>, bootSecond = 0): RunEnd {
+  const entries = Object.entries(lines).map(([at, line]) => ({ position: at, atUnixMs: +at * 1000, level: 0, line }));
+  const times = { atUnixMs: 160_000, bootUnixMs: bootSecond * 1000 };
+  return withExits({ way, text: '', agoMs: 60_000 }, exitsIn(entries), times);
+}
+
+test('a run whose record breaks off has failed if its log says so, by the first exit that says why', () => {
+  expect(ended('killed', { 110: fatal(1), 111: fatal(11), 112: fatal(3) })).toEqual({
+    way: 'failed',
+    text: 'ended with an error (disk read only)',
+    exitReason: 'diskReadOnly',
+    agoMs: 60_000,
+  });
+});
+
+test('exits of other runs, signals and torn lines change nothing', () => {
+  const signal = "synod-n.service: Failed with result 'signal'.";
+  expect(ended('killed', { 90: fatal(6), 101: signal, 102: '{"exitCode":', 170: fatal(6) }).way).toBe('killed');
+});
+
+test.for([
+  ['synod-n.service: Watchdog timeout (limit 30s)!', { way: 'failed', exitReason: 'watchdog' }],
+  ['synod-n.service: Main process exited, code=exited, status=203/EXEC', { way: 'failed', exitReason: 'notStarted' }],
+  ["synod-n.service: Failed with result 'oom-kill'.", { way: 'outOfMemory' }],
+] as const)('systemd knows what the node cannot log: %s', ([line, end]) => {
+  expect(ended('killed', { 130: line })).toMatchObject(end);
+});
+
+test('a restart that fails is a failure, and a start that fails long after a stop is told beside it', () => {
+  expect(ended('stopped', { 101: fatal(13) })).toMatchObject({ way: 'failed', exitReason: 'keyUnreadable' });
+  expect(ended('stopped', { 140: fatal(13) })).toMatchObject({
+    way: 'stopped',
+    failedStart: { exitReason: 'keyUnreadable', agoMs: 20_000 },
+  });
+});
+
+test('a start that fails after a kill is not why the run ended', () => {
+  const result = (word: string) => `synod-n.service: Failed with result '${word}'.`;
+  expect(ended('killed', { 101: result('signal'), 159: result('timeout') })).toMatchObject({
+    way: 'killed',
+    failedStart: { exitReason: 'timeout' },
+  });
+});
+
+test('a host that was restarted to mend a failure is not its cause', () => {
+  expect(ended('hostRestarted', { 105: fatal(11) }, 150).way).toBe('failed');
+  expect(ended('hostRestarted', { 155: fatal(11) }, 150).way).toBe('hostRestarted');
+});
+
+test("the system's error comes from the node's own line, and only for that exit", () => {
+  const systemError = { code: 'EACCES', path: '/data' };
+  const own = JSON.stringify({ exitCode: 15, systemError });
+  expect(ended('killed', { 101: own })).toMatchObject({ exitReason: 'accessDenied', systemError });
+  const before = (status: number) => {
+    const lines = [own, `synod-n.service: Main process exited, code=exited, status=${status}/n/a`];
+    return lastExitIn(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })))?.systemError;
+  };
+  expect([before(15), before(203)]).toEqual([systemError, undefined]);
+});
+
+test('a node that now fails on something else has both reasons', () => {
+  const readOnly = JSON.stringify({ exitCode: 11, systemError: { code: 'EROFS' } });
+  expect(ended('killed', { 101: fatal(3), 140: readOnly, 150: readOnly })).toMatchObject({
+    exitReason: 'portUnavailable',
+    failedStart: { exitReason: 'diskReadOnly', agoMs: 20_000 },
+  });
+});

@@ -1,0 +1,88 @@
+/**
+ * A node cannot record its exit on a disk that takes no writes, nor a start that fails before the recorder runs. Its
+ * log and its service manager know of both.
+ */
+import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
+import type { LogEntry } from '../../shared/contract/calls/log-page.ts';
+import type { RunEnd } from '../../shared/contract/calls/recording.ts';
+import { failureInWords } from '../../monitoring/recorder/last-run.ts';
+import { exitInJournal } from './unit-status.ts';
+import type { SystemError } from '../../shared/contract/common/system-error.ts';
+import { readFatalLine } from '../supervisor/fatal-line.ts';
+
+/** A start that fails this soon after a stop is a restart that went wrong. */
+const RESTART_MS = 5000;
+/** These say only that something failed, so a later exit may say more. */
+const VAGUE: ReadonlySet<ExitReason> = new Set(['crashed', 'unknown', 'startLimit']);
+
+export interface Exit {
+  readonly exitReason: ExitReason;
+  readonly systemError?: SystemError | undefined;
+  readonly atUnixMs: number;
+}
+
+/** The exits with an error, oldest first. */
+export function exitsIn(entries: readonly LogEntry[]): Exit[] {
+  return entries.flatMap(({ line, atUnixMs }) => {
+    const own = readFatalLine(line);
+    const exitReason = line.startsWith('{')
+      ? own && exitReasonOf({ code: own.exitCode, signal: null })
+      : exitInJournal(line);
+    return exitReason === null || atUnixMs === null ? [] : { exitReason, systemError: own?.systemError, atUnixMs };
+  });
+}
+
+/** The newest exit. systemd's line on it follows the node's own, which has the system's error. */
+export function lastExitIn(entries: readonly LogEntry[]): Exit | undefined {
+  const [last, before] = exitsIn(entries)
+    .filter(({ exitReason }) => exitReason !== 'signal')
+    .reverse();
+  return last && !last.systemError && before?.exitReason === last.exitReason
+    ? { ...last, systemError: before.systemError }
+    : last;
+}
+
+interface Times {
+  /** When the end was inferred from the record. */
+  readonly atUnixMs: number;
+  /** When the host last started. */
+  readonly bootUnixMs: number;
+}
+
+/** Adds why the run ended, and what the latest starts failed on if that is another error of the system. */
+export function withExits(inferred: RunEnd, exits: readonly Exit[], times: Times): RunEnd {
+  const end = withFirstExit(inferred, exits, times);
+  const typed = exits.filter(
+    ({ systemError, atUnixMs }) => systemError && atUnixMs <= times.atUnixMs && atUnixMs >= times.atUnixMs - end.agoMs,
+  );
+  const latest = typed.find(({ exitReason }) => exitReason === typed.at(-1)?.exitReason);
+  if (latest === undefined || VAGUE.has(latest.exitReason) || latest.exitReason === (end.failedStart ?? end).exitReason)
+    return end;
+  const { atUnixMs, ...why } = latest;
+  return { ...end, failedStart: { ...why, agoMs: times.atUnixMs - atUnixMs } };
+}
+
+function withFirstExit(end: RunEnd, exits: readonly Exit[], { atUnixMs, bootUnixMs }: Times): RunEnd {
+  const { way, agoMs } = end;
+  const fromUnixMs = atUnixMs - agoMs;
+  const within = exits.filter((exit) => exit.exitReason !== 'stopped' && exit.exitReason !== 'signal');
+  const first = within.find((exit) => exit.atUnixMs >= fromUnixMs && exit.atUnixMs <= atUnixMs);
+  if (first === undefined || (way === 'failed' && !VAGUE.has(end.exitReason ?? 'unknown'))) return end;
+  const { exitReason, systemError } =
+    within.find(
+      (exit) => exit.atUnixMs >= first.atUnixMs && exit.atUnixMs <= atUnixMs && !VAGUE.has(exit.exitReason),
+    ) ?? first;
+  if (exitReason === 'outOfMemory')
+    return way === 'killed' ? { way: exitReason, text: 'was killed by the kernel for lack of memory', agoMs } : end;
+  const wasKilledFirst = exits.some(
+    (exit) => exit.exitReason === 'signal' && exit.atUnixMs >= fromUnixMs && exit.atUnixMs < first.atUnixMs,
+  );
+  const hadEndedBefore =
+    (way === 'killed' && wasKilledFirst) ||
+    way === 'outOfMemory' ||
+    (way === 'stopped' && first.atUnixMs - fromUnixMs > RESTART_MS) ||
+    (way === 'hostRestarted' && first.atUnixMs > bootUnixMs);
+  return hadEndedBefore
+    ? { ...end, failedStart: { exitReason, systemError, agoMs: atUnixMs - first.atUnixMs } }
+    : { way: 'failed', text: failureInWords(exitReason), exitReason, systemError, agoMs };
+}

@@ -1,0 +1,127 @@
+/**
+ * The nodes of one place of this host (contract/host-layout.ts), and what each node's own configuration says about it.
+ */
+import { access, lstat, readdir, readFile, realpath } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import * as z from 'zod';
+import { type HostPlace, nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { nodeConfigSchema } from '../../shared/contract/cluster/node-config.ts';
+import { diskExitsPathOf } from '../../monitoring/recorder/disk-exits.ts';
+import { assertSocketPath } from '../supervisor/control.ts';
+import { downtimePathOf } from '../supervisor/downtime-note.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+
+interface Folder {
+  readonly nodeId: string;
+  /** Holds the configuration. Absolute, without symbolic links. */
+  readonly nodeDir: string;
+  readonly adminSocket: string;
+  readonly dataDir: string;
+  readonly downtimePath: string;
+  readonly diskExitsPath: string;
+  readonly devicesPath: string;
+}
+
+/** A node of the place `home`. */
+export interface SupervisedFolder extends Folder {
+  readonly keeper: 'supervisor';
+  readonly supervisorSocket: string;
+  readonly logPath: string;
+  /** The unit that starts the supervisor at boot; null: there is none. */
+  readonly userUnit: string | null;
+}
+
+/** A node of the place `system`. */
+export interface UnitFolder extends Folder {
+  readonly keeper: 'systemd';
+  readonly unit: string;
+}
+
+export type NodeFolder = SupervisedFolder | UnitFolder;
+
+/** A folder named like a node; `folder` is null, with a reason, if it cannot be used. */
+export type FoundFolder =
+  | { readonly nodeId: string; readonly folder: NodeFolder }
+  | { readonly nodeId: string; readonly folder: null; readonly why: string };
+
+const nodeIdPattern = /^n-[a-z0-9]{8}$/;
+
+/** Sorted by node id; empty when Synod has put nothing here. */
+export async function listNodeFolders(place: HostPlace): Promise<FoundFolder[]> {
+  const names = await readdir(place.nodesDir).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  const found: FoundFolder[] = [];
+  // One after another: on a disk that hangs this takes one thread of the pool, not all.
+  for (const nodeId of names.filter((name) => nodeIdPattern.test(name)).sort()) {
+    try {
+      found.push({ nodeId, folder: await openNodeFolder(place, nodeId) });
+    } catch (error) {
+      found.push({ nodeId, folder: null, why: (error as Error).message });
+    }
+  }
+  return found;
+}
+
+/** Throws CallFailedError: `notFound` without such a folder, `failed` when its configuration cannot be used. */
+export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
+  const { configDir, unit } = place.node(nodeId);
+  const stat = await lstat(configDir).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT') throw failCall('notFound', `there is no node ${nodeId} on this host (${configDir})`);
+    throw cause;
+  });
+  if (!stat.isDirectory()) {
+    const message = `${configDir} is not a folder of its own but a link or a file`;
+    throw failCall('refused', message, 'put the folder itself there, then try again');
+  }
+  const nodeDir = await realpath(configDir);
+  const config = await readConfig(join(nodeDir, nodeLayout.config));
+  if (config.nodeId !== nodeId) {
+    const message = `${join(nodeDir, nodeLayout.config)} belongs to node ${config.nodeId}`;
+    throw failCall('failed', message, `provision ${nodeId} again, which writes its own configuration there`);
+  }
+  const folder: Folder = {
+    nodeId,
+    nodeDir,
+    adminSocket: resolve(nodeDir, config.adminSocket),
+    dataDir: resolve(nodeDir, config.dataDir),
+    downtimePath: downtimePathOf(resolve(nodeDir, config.birthFile)),
+    diskExitsPath: diskExitsPathOf(resolve(nodeDir, config.birthFile)),
+    devicesPath: resolve(nodeDir, config.birthFile, '..', nodeLayout.devices),
+  };
+  assertSocketPath(folder.adminSocket);
+  if (place.name === 'system') return { ...folder, keeper: 'systemd', unit: unit.name };
+  const supervisorSocket = join(nodeDir, nodeLayout.supervisorSocket);
+  assertSocketPath(supervisorSocket);
+  const isKept = await access(unit.path).then(
+    () => true,
+    () => false,
+  );
+  return {
+    ...folder,
+    keeper: 'supervisor',
+    supervisorSocket,
+    logPath: join(nodeDir, nodeLayout.logFile),
+    userUnit: isKept ? unit.name : null,
+  };
+}
+
+/** Each is read for every sample, and rarely changes. Keyed by path. */
+const parsedConfigs = new Map<string, { readonly text: string; readonly config: z.infer<typeof nodeConfigSchema> }>();
+
+export async function readConfig(path: string) {
+  try {
+    const [text, known] = [await readFile(path, 'utf8'), parsedConfigs.get(path)];
+    if (known?.text === text) return known.config;
+    const config = nodeConfigSchema.parse(JSON.parse(text));
+    parsedConfigs.set(path, { text, config });
+    return config;
+  } catch (cause) {
+    const why = cause instanceof z.ZodError ? z.prettifyError(cause) : (cause as Error).message;
+    throw new CallFailedError(
+      { kind: 'failed', message: `${path} cannot be used: ${why}`, nextStep: 'provision the node again' },
+      { cause },
+    );
+  }
+}

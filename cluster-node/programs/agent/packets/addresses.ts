@@ -1,0 +1,48 @@
+/** Names and routes as this host sees them. */
+import { createSocket } from 'node:dgram';
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { isIPv6 } from 'node:net';
+import { isNetwork } from '../../../shared/contract/faults/fault-traffic.ts';
+import { addressOf } from '../../../server/net/address.ts';
+import { failCall } from '../../supervisor/socket-call.ts';
+import { within } from '../../../server/process/bounded.ts';
+
+const LOOKUP_TIMEOUT_MS = 3000;
+const ANY_PORT = 9;
+
+/** Replaces names by their addresses. A host's name for SSH may be unknown here, so this throws only if nothing is left. */
+export async function resolved(texts: readonly string[]): Promise<string[]> {
+  const networks = (await Promise.all(texts.map(networksOf))).flat();
+  if (networks.length > 0) return [...new Set(networks)];
+  throw failCall('failed', `this host finds no address for ${texts.join(', ')}`, 'give an IP address instead');
+}
+
+async function networksOf(text: string): Promise<string[]> {
+  if (isNetwork(text)) return [text.includes('/') ? text : plain(text)];
+  const found: LookupAddress[] = await within(lookup(text, { all: true }), LOOKUP_TIMEOUT_MS, []).catch(() => []);
+  return found.map(({ address }) => plain(address));
+}
+
+/** As it stands in a packet: without a zone, and IPv4 as such. */
+function plain(address: string): string {
+  return addressOf({ remoteAddress: address.replace(/%.*/, '') });
+}
+
+/** Connecting a UDP socket only asks the routing table. Empty: there is no route. */
+export async function sourceAddresses(towards: string): Promise<string[]> {
+  const sourceFor = async (address: string) => {
+    const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
+    try {
+      socket.connect(ANY_PORT, address);
+      await once(socket, 'connect');
+      return [plain(socket.address().address)];
+    } catch {
+      return [];
+    } finally {
+      socket.close();
+    }
+  };
+  return (await Promise.all((await networksOf(towards)).map(sourceFor))).flat();
+}

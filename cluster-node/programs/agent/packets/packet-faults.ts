@@ -1,0 +1,137 @@
+/**
+ * The faults that the host's kernel holds. The kernel ends them (rules.ts); any later agent removes the idle table.
+ *
+ * Invariant: a table has a note. The note is written first and removed last, so a host without notes never runs nft.
+ */
+import { mkdir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import * as z from 'zod';
+import {
+  type ActiveFault,
+  type FaultLease,
+  faultSchema,
+  type KernelFault,
+} from '../../../shared/contract/faults/fault.ts';
+import type { PacketAim } from '../../../shared/contract/faults/fault-traffic.ts';
+import { nodeLayout, packetFaultsOf } from '../../../shared/contract/host/host-layout.ts';
+import { namedIn } from '../../../shared/contract/cluster/node-config.ts';
+import { hostClockMs } from '../../supervisor/downtime-note.ts';
+import { CallFailedError, failCall } from '../../supervisor/socket-call.ts';
+import { KeyedQueue } from '../../../server/process/bounded.ts';
+import { type NodeFolder, readConfig } from '../node-folders.ts';
+import { countedPackets, deleteTable, loadRules, NFT_TIMEOUT_MS } from './nft.ts';
+import { type OwnPorts, pathsOf } from './paths.ts';
+import { tableText } from './rules.ts';
+
+/** `untilMs` is by `hostClockMs`. */
+const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
+
+const turns = new KeyedQueue();
+
+/** One job at a time for each node, so that a list is never older than a change that was answered before it. */
+function inTurn<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) => Promise<T>): typeof job {
+  return (node, ...rest) => turns.run(node.nodeId, () => job(node, ...rest));
+}
+
+export const injectInKernel = inTurn(inject);
+
+async function inject(
+  node: NodeFolder,
+  { faultId, fault, ttlMs }: FaultLease & { fault: KernelFault },
+  aim: PacketAim | undefined,
+): Promise<ActiveFault> {
+  if (node.keeper !== 'systemd') throw failCall('refused', 'faults in the kernel need root, and so the place system');
+  if (!aim) throw failCall('badRequest', 'a fault in the kernel needs its aim');
+  const { folder, path, table } = placesOf(node, faultId);
+  const paths = await pathsOf(fault, await portsOf(node), aim.senders);
+  const text = tableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });
+  const note = JSON.stringify({ fault, untilMs: hostClockMs() + ttlMs });
+  const write = () => mkdir(folder, { recursive: true, mode: 0o700 }).then(() => writeFile(path, note, { flag: 'wx' }));
+  // A sweep may remove the folder while it is empty.
+  await write().catch(write);
+  try {
+    await loadRules(text);
+  } catch (error) {
+    if (error instanceof CallFailedError && error.callError.kind === 'failed') await rm(path, { force: true });
+    throw error;
+  }
+  return { faultId, fault, remainingMs: ttlMs, droppedMessages: 0, hasBitten: false };
+}
+
+/** Reads only the notes, which is cheap enough for each sample. */
+export async function notedPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
+  const faults: ActiveFault[] = [];
+  for (const faultId of (await notedIds(node)) ?? []) {
+    const note = await readFile(placesOf(node, faultId).path, 'utf8')
+      .then((text) => noteSchema.parse(JSON.parse(text)))
+      .catch(() => null);
+    const remainingMs = (note?.untilMs ?? 0) - hostClockMs();
+    if (note && remainingMs > 0) faults.push({ faultId, fault: note.fault, remainingMs, droppedMessages: 0 });
+  }
+  return faults;
+}
+
+/** Read back from the kernel, since reloading a firewall may remove a table. */
+export const listPacketFaults = inTurn(async (node): Promise<ActiveFault[]> => {
+  await sweep(node);
+  const noted = await notedPacketFaults(node);
+  if (noted.length === 0) return [];
+  const counted = await countedPackets();
+  return noted.flatMap((active) => {
+    const packets = counted.get(placesOf(node, active.faultId).table);
+    return packets === undefined ? [] : { ...active, droppedMessages: packets, hasBitten: packets > 0 };
+  });
+});
+
+/** Ends one fault, or all. False: there was none. */
+export const endPacketFaults = inTurn((node, faultId?: string) => remove(node, async (id) => id === (faultId ?? id)));
+
+/** Removes what is left of faults whose deadline has passed. */
+export const sweepPacketFaults = inTurn(sweep);
+
+function sweep(node: NodeFolder): Promise<boolean> {
+  return remove(node, async (id) => !(await notedPacketFaults(node)).some(({ faultId }) => faultId === id));
+}
+
+/** False: none was meant. */
+async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<boolean>): Promise<boolean> {
+  const faultIds = await notedIds(node);
+  if (faultIds === null) return false;
+  let wasAny = false;
+  for (const faultId of faultIds) {
+    if (!(await isMeant(faultId))) continue;
+    wasAny = true;
+    const { path, table } = placesOf(node, faultId);
+    const isLoaded = (await countedPackets()).has(table);
+    // Asked again, because another agent may have been in the middle of writing the note.
+    if (isLoaded ? !(await isMeant(faultId)) : await mayBeLoading(path)) continue;
+    if (isLoaded) await deleteTable(table);
+    await rm(path, { force: true });
+  }
+  await rmdir(packetFaultsOf(node.nodeId).folder).catch(() => undefined);
+  return wasAny;
+}
+
+/** The nft of another agent, or of one that has died, may still add the table. */
+async function mayBeLoading(path: string): Promise<boolean> {
+  const written = await stat(path).catch(() => null);
+  return written !== null && Math.abs(Date.now() - written.mtimeMs) < 2 * NFT_TIMEOUT_MS;
+}
+
+/** null: there is no folder for notes. */
+async function notedIds({ keeper, nodeId }: NodeFolder): Promise<string[] | null> {
+  const names = keeper === 'systemd' ? await readdir(packetFaultsOf(nodeId).folder).catch(() => null) : null;
+  return names?.filter((name) => /^f-[a-z0-9]{8}\.json$/.test(name)).map((name) => basename(name, '.json')) ?? null;
+}
+
+function placesOf({ nodeId }: NodeFolder, faultId: string) {
+  const { folder, tablePrefix } = packetFaultsOf(nodeId);
+  return { folder, path: join(folder, `${faultId}.json`), table: `${tablePrefix}${faultId}` };
+}
+
+async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
+  const config = await readConfig(join(nodeDir, nodeLayout.config));
+  const self = namedIn(config).find((member) => member.nodeId === nodeId);
+  if (!self) throw new Error(`the configuration does not name ${nodeId}`);
+  return { ...self, listenPeer: config.listenPeer, listenClient: config.listenClient };
+}

@@ -1,0 +1,78 @@
+/** A page of a node's flight record. It comes from the files, so the node need not run. */
+import { uptime } from 'node:os';
+import { MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
+import type { RecordingPage, RecordingRequest, RunEnd } from '../../shared/contract/calls/recording.ts';
+import { readProc } from '../../monitoring/metrics/read-proc.ts';
+import { readDiskExits } from '../../monitoring/recorder/disk-exits.ts';
+import { readLastRun } from '../../monitoring/recorder/last-run.ts';
+import { readRecording } from '../../monitoring/recorder/read.ts';
+import { KeyedQueue, within } from '../../server/process/bounded.ts';
+import { type Exit, exitsIn, withExits } from './logged-exits.ts';
+import type { NodeFolder } from './node-folders.ts';
+import { serviceOf } from './service.ts';
+
+/** A character takes at most three bytes. */
+const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
+/** The log is searched for this many ends of a page, the newest ones. */
+const SEARCHED_ENDS = 4;
+const SEARCHED_LINES = 300;
+/** The record is worth more than the log, which may be on a disk that hangs. */
+const SEARCH_MS = 2000;
+/** A node that was back this soon after a stop had no start that failed. */
+const PLAIN_RESTART_MS = 2000;
+
+/** One read of a node at a time, so that a disk that hangs holds one thread of the pool and not all. */
+const reads = new KeyedQueue();
+
+export function recordingPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
+  return reads.run(folder.nodeId, () => readPage(folder, request));
+}
+
+async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
+  const page = await readRecording(folder.dataDir, request, { pageLength: PAGE_LENGTH });
+  if (page.nextUnixMs !== null) return { ...page, lastRun: null };
+  const { state, pid, exitReason, systemError } = await serviceOf(folder).state();
+  const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
+  // A process that is younger than the last line is a new run that has not recorded its start yet.
+  const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
+  const nowUnixMs = Date.now();
+  const searched = new Set(page.events.filter((event) => event.lastRun).slice(-SEARCHED_ENDS));
+  const [events, ended] = await Promise.all([
+    Promise.all(
+      page.events.map(async (event) =>
+        event.lastRun && searched.has(event)
+          ? { ...event, lastRun: await withLog(folder, event.lastRun, { atUnixMs: event.atUnixMs, known: [] }) }
+          : event,
+      ),
+    ),
+    hasEnded
+      ? withLog(folder, lastRun, {
+          atUnixMs: nowUnixMs,
+          known: exitReason ? [{ exitReason, systemError, atUnixMs: nowUnixMs }] : [],
+        })
+      : null,
+  ]);
+  return { ...page, events, lastRun: ended };
+}
+
+/** `known`: exits that the service manager tells of. */
+async function withLog(
+  folder: NodeFolder,
+  end: RunEnd,
+  { atUnixMs, known }: { readonly atUnixMs: number; readonly known: readonly Exit[] },
+): Promise<RunEnd> {
+  if (end.way === 'stopped' && end.agoMs < PLAIN_RESTART_MS && known.length === 0) return end;
+  const from = { kind: 'time', unixMs: Math.max(0, Math.floor(atUnixMs - end.agoMs)) } as const;
+  const noted = within(readDiskExits(folder.diskExitsPath), SEARCH_MS, null);
+  const read = serviceOf(folder).logPage({ from, take: 'after', lines: SEARCHED_LINES });
+  const page = await within(read, SEARCH_MS, null).catch(() => null);
+  const bootUnixMs = Date.now() - uptime() * 1000;
+  const exits = [...((await noted) ?? []), ...exitsIn(page?.entries ?? [])].sort((a, b) => a.atUnixMs - b.atUnixMs);
+  return withExits(end, [...exits, ...known], { atUnixMs, bootUnixMs });
+}
+
+/** Field 22 of proc_pid_stat(5) is the start, in hundredths of a second since boot. NaN: unknown. */
+function ageMs(pid: number): number {
+  const stat = readProc(`${pid}/stat`);
+  return uptime() * 1000 - Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]) * 10;
+}

@@ -1,0 +1,72 @@
+/** Tells a busy process from a stalled one by its state and its CPU time (proc(5), `stat`). */
+import { setTimeout as pause } from 'node:timers/promises';
+import { Patience } from '../../shared/basics/patience.ts';
+import { readProc } from '../../monitoring/metrics/read-proc.ts';
+import { parseProcessStat } from '../supervisor/process-identity.ts';
+
+/** A tick is 10 ms on every Linux (sysconf(3), _SC_CLK_TCK); an idle process uses none. */
+const BUSY_TICKS = 2;
+const POLL_MS = 10;
+
+/** Whether the process used processor time during the next `forMs` milliseconds; false where that cannot be seen. */
+export async function isStillWorking(pid: number, forMs: number): Promise<boolean> {
+  const before = cpuTicksOf(pid);
+  await pause(forMs);
+  return cpuTicksOf(pid) - before >= BUSY_TICKS;
+}
+
+interface Working {
+  readonly pids: readonly (number | undefined)[];
+  /** Waiting for a disk counts too. A disk that hangs looks the same, so this is only for waits that end anyway. */
+  readonly orDisk?: boolean;
+}
+
+let hasStretched = false;
+
+/** A wait that is stretched while one of these processes runs or waits for a CPU. */
+export function patienceWith({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): Patience {
+  const states = orDisk ? ['R', 'D'] : ['R'];
+  const isSlow = () => {
+    const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
+    hasStretched ||= isOneSlow;
+    return isOneSlow;
+  };
+  return new Patience(limitMs, onEnd, { isSlow });
+}
+
+/** Whether a wait was stretched since the last call. */
+export function takeSlowWait(): boolean {
+  const was = hasStretched;
+  hasStretched = false;
+  return was;
+}
+
+/** Asks until `isDone`. False if the patience with these processes ends first. */
+export async function pollUntil(
+  isDone: () => boolean,
+  limitMs: number,
+  working: Working = { pids: [] },
+): Promise<boolean> {
+  const late = new AbortController();
+  const patience = patienceWith(working, limitMs, () => late.abort());
+  try {
+    for (; !isDone(); await pause(POLL_MS)) if (late.signal.aborted) return false;
+    return true;
+  } finally {
+    patience.stop();
+  }
+}
+
+/** Rounded down to a tenth, so that timers alone rarely change it. null: unknown. */
+export function cpuSecondsOf(pid: number): number | null {
+  const seconds = Math.floor(cpuTicksOf(pid) / 10) / 10;
+  return Number.isNaN(seconds) ? null : seconds;
+}
+
+/** NaN: unknown. */
+function cpuTicksOf(pid: number): number {
+  const stat = readProc(`${pid}/stat`);
+  // The second field, the name in parentheses, may contain spaces; utime and stime are the 14th and 15th.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return Number(fields[11]) + Number(fields[12]);
+}

@@ -1,0 +1,257 @@
+/**
+ * Starts, stops and queries nodes through their supervisors. A supervisor is started by the login's systemd or in a
+ * session of its own, and does not end with this agent: the agent dies with its SSH session, nodes do not.
+ */
+
+import { closeSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { CallError } from '../../shared/contract/calls/admin.ts';
+import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { askSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
+import { launchRelease, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
+import { appendSupervisorLine, lineInWords, openLog } from '../supervisor/node-log.ts';
+import {
+  currentBootId,
+  hasExited,
+  identify,
+  isAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from '../supervisor/process-identity.ts';
+import { findNode, findRecorded, readRecord, removeRecord } from '../supervisor/run-records.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
+import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
+import { cgroupsOf } from './lifetime.ts';
+import { limitMs } from './limits.ts';
+import { pageOfLogFile } from './log-file-pages.ts';
+import { tailLogFile } from './log-tail.ts';
+import type { SupervisedFolder } from './node-folders.ts';
+import type { NodeService } from './node-service.ts';
+import { isStillWorking, pollUntil } from './still-working.ts';
+import { runSystemctl } from './systemctl.ts';
+import { failureInWords } from '../../monitoring/recorder/last-run.ts';
+
+const WORKING_FOR_MS = 500;
+const POLL_MS = 25;
+const REASON_LINES = 12;
+const SUPERVISOR_LEFT = 'its supervisor ended meanwhile: somebody else stopped it';
+
+export function supervisedService(folder: SupervisedFolder): NodeService {
+  return {
+    state: (timeoutMs) => serviceState(folder, timeoutMs),
+    start: () => startNode(folder),
+    restart: () => restartNode(folder),
+    stop: () => stopNode(folder),
+    kill: () => killNode(folder),
+    tailLog: (lines) => tailLogFile(folder.logPath, lines),
+    logPage: (request) => pageOfLogFile(folder.logPath, request),
+  };
+}
+
+/** The supervisor's answer; null when there is no supervisor. */
+async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, call: C, timeoutMs: number) {
+  try {
+    return await askSupervisor(folder.supervisorSocket, call, timeoutMs);
+  } catch (error) {
+    if (error instanceof CallFailedError && error.callError.kind === 'notRunning') return null;
+    throw error;
+  }
+}
+
+async function serviceState(folder: SupervisedFolder, timeoutMs = limitMs.answer): Promise<ServiceState> {
+  try {
+    const status = await askIfThere(folder, 'status', timeoutMs);
+    if (status?.triedAfter?.systemError && (await lookAtAdmin(folder))?.starting !== null) {
+      const reason = `the node ${failureInWords(status.triedAfter.exitReason)}`;
+      return stateOfStatus(folder, { ...status, ...status.triedAfter, state: 'restarting', node: null, reason });
+    }
+    return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
+  } catch (error) {
+    return unknownState(folder.nodeId, `the supervisor cannot be asked: ${(error as Error).message}`);
+  }
+}
+
+function stateOfStatus(folder: SupervisedFolder, status: SupervisorStatus): ServiceState {
+  const state = status.state === 'stopping' ? (status.node ? 'running' : 'stopped') : status.state;
+  const { restarts, reason, exitReason, systemError } = status;
+  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason, systemError };
+}
+
+async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<ServiceState> {
+  const absent = { nodeId: folder.nodeId, pid: null, restarts: 0 };
+  const node = await findRecorded(folder.nodeDir, 'node');
+  if (node) {
+    const reason = 'its supervisor is gone and it would not be started again; "start" gives it a new one';
+    return { ...absent, state: 'running', pid: node.pid, reason };
+  }
+  const supervisor = await readRecord(folder.nodeDir, 'supervisor');
+  // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
+  if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
+  const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was restarted';
+  return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
+}
+
+/** The node was left down or keeps crashing, so waiting for it is pointless. */
+function isFailing({ state, isFailing }: SupervisorStatus): boolean {
+  return state === 'failed' || (state === 'restarting' && isFailing);
+}
+
+async function startNode(folder: SupervisedFolder): Promise<ServiceState> {
+  const status = await askIfThere(folder, 'status', limitMs.answer);
+  if (status && isFailing(status)) await askSupervisor(folder.supervisorSocket, 'restart', limitMs.stop);
+  return waitUntilAnswering(folder, status ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
+}
+
+/** True if the supervisor was started before the node had a unit. It may then end with the session that started it. */
+async function runsBesideUnit({ userUnit, nodeDir }: SupervisedFolder): Promise<boolean> {
+  const supervisor = userUnit === null ? null : await findRecorded(nodeDir, 'supervisor');
+  return supervisor !== null && !(await cgroupsOf(supervisor.pid)).includes(`/${userUnit}`);
+}
+
+async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
+  if (await runsBesideUnit(folder)) await stopNode(folder);
+  const restarted = await askIfThere(folder, 'restart', limitMs.stop);
+  return waitUntilAnswering(folder, restarted ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
+}
+
+/** Returns a function that says why the supervisor could not be started, or null while no failure is known. */
+async function startSupervisor(folder: SupervisedFolder): Promise<() => string | null> {
+  return (await startUserUnit(folder)) ? () => null : spawnSupervisor(folder);
+}
+
+/**
+ * Returns false if there is no user unit or the login's service manager cannot start it. The node still runs then,
+ * until the host reboots.
+ */
+async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<boolean> {
+  if (userUnit === null) return false;
+  const ask = (words: readonly string[]) =>
+    runSystemctl({ scope: 'user', arguments: words, timeoutMs: limitMs.answer });
+  try {
+    // Clear the unit's failure count, since an operator requested this start.
+    await ask(['reset-failed', userUnit]).catch(() => '');
+    await ask(['start', userUnit]);
+    return true;
+  } catch (error) {
+    appendSupervisorLine(logPath, 'warn', `started without ${userUnit}: ${(error as Error).message}`);
+    return false;
+  }
+}
+
+function spawnSupervisor(folder: SupervisedFolder): () => string | null {
+  let why: string | null = null;
+  const output = openLog(folder.logPath);
+  try {
+    const supervisor = launchRelease(readLaunch(folder.nodeDir), {
+      nodeDir: folder.nodeDir,
+      arguments: supervisorArguments(folder.nodeDir),
+      output: output ?? 'ignore',
+      detached: true,
+    });
+    supervisor.once('error', (error) => {
+      why = `the supervisor cannot be started: ${error.message}`;
+    });
+    supervisor.once('exit', (code, signal) => {
+      // Another agent's supervisor started first, which is just as good.
+      if (code !== ALREADY_SUPERVISED_EXIT_CODE) why = `the supervisor ended with ${signal ?? `exit code ${code}`}`;
+    });
+    supervisor.unref();
+  } finally {
+    if (output !== null) closeSync(output);
+  }
+  return () => why;
+}
+
+/** A supervisor on a busy host listens before it can answer, so a timeout while waiting for it means "unknown". */
+function lateAsUnknown(error: unknown): undefined {
+  if (error instanceof CallFailedError && error.callError.kind === 'timeout') return undefined;
+  throw error;
+}
+
+async function waitUntilAnswering(
+  folder: SupervisedFolder,
+  whyNoSupervisor: () => string | null,
+): Promise<ServiceState> {
+  const deadline = performance.now() + limitMs.start;
+  let firstPid: number | undefined;
+  for (;;) {
+    const status = await askIfThere(folder, 'status', limitMs.answerInSample).catch(lateAsUnknown);
+    firstPid ??= status?.node?.pid;
+    if (status && isFailing(status))
+      throw await startFailure(folder, status.reason ?? 'for an unknown reason', {
+        kind: 'failed',
+        exitReason: status.exitReason,
+      });
+    const admin = status?.node ? await lookAtAdmin(folder) : null;
+    if (status && admin?.starting === null) return stateOfStatus(folder, status);
+    const why = status === null ? whyNoSupervisor() : null;
+    if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
+    if (performance.now() > deadline) {
+      // It may have to wait for a snapshot from a peer, and says so.
+      if (status && admin) return { ...stateOfStatus(folder, status), reason: admin.starting };
+      // A long log takes time to read; the admin socket opens only afterwards.
+      const pid = status?.state === 'running' ? status.node?.pid : undefined;
+      if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
+        return { ...stateOfStatus(folder, status), reason: STILL_READING };
+      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
+      throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, {
+        kind: 'timeout',
+        exitReason: status?.exitReason,
+      });
+    }
+    await pause(POLL_MS);
+  }
+}
+
+async function startFailure(
+  folder: SupervisedFolder,
+  why: string,
+  facts: Pick<CallError, 'kind' | 'exitReason'>,
+): Promise<CallFailedError> {
+  // The supervisor's reason ends with the node's last log lines, if it had any.
+  const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
+  const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
+  const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');
+  const nextStep = `look at ${folder.logPath}, fix the cause, then start the node again`;
+  return new CallFailedError({ ...facts, message, nextStep });
+}
+
+async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
+  const status = await askIfThere(folder, 'status', limitMs.answer);
+  const supervisor = status ? identify(status.supervisorPid) : await findRecorded(folder.nodeDir, 'supervisor');
+  await askIfThere(folder, 'stop', limitMs.stop);
+  if (supervisor && !(await endsWithin(supervisor, limitMs.stop))) {
+    throw failCall(
+      'timeout',
+      `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not end; ask again for its state`,
+    );
+  }
+  const leftRunning = await findNode(folder.nodeDir);
+  if (leftRunning) await endProcess(folder, leftRunning);
+  for (const record of ['node', 'supervisor'] as const) removeRecord(folder.nodeDir, record);
+  return serviceState(folder);
+}
+
+async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Promise<void> {
+  signalProcess(node, 'SIGTERM');
+  if (await pollUntil(() => !isAlive(node), limitMs.answer)) return;
+  signalProcess(node, 'SIGKILL');
+  if (await endsWithin(node, limitMs.answer)) return;
+  throw failCall('timeout', `node ${folder.nodeId} (pid ${node.pid}) outlives SIGKILL: its disk may hang`);
+}
+
+function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {
+  return pollUntil(() => !isAlive(process), timeoutMs, { pids: [process.pid] });
+}
+
+async function killNode(folder: SupervisedFolder): Promise<{ killedPid: number }> {
+  const killed = await askIfThere(folder, 'kill', limitMs.answer);
+  if (killed) return killed;
+  const node = await findNode(folder.nodeDir);
+  if (!node || !signalProcess(node, 'SIGKILL')) {
+    throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
+  }
+  return { killedPid: node.pid };
+}

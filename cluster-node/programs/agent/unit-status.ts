@@ -1,0 +1,149 @@
+/** Parses systemd's status of a node's unit and describes it in words. Pure. */
+import { constants } from 'node:os';
+import { type ExitReason, exitReasonOf, restartIsFutile } from '../../shared/contract/common/exit-codes.ts';
+import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import { describeExit, whyLeftDown } from '../supervisor/restart-policy.ts';
+import { failCall } from '../supervisor/socket-call.ts';
+
+/** Unit properties, described in org.freedesktop.systemd1(5). */
+const properties = [
+  'LoadState',
+  'ActiveState',
+  'SubState',
+  'Result',
+  'MainPID',
+  'NRestarts',
+  'ExecMainCode',
+  'ExecMainStatus',
+  'StatusText',
+  'InvocationID',
+] as const;
+type Property = (typeof properties)[number];
+export const SHOWN_PROPERTIES = properties.join(',');
+
+export interface UnitStatus {
+  readonly state: 'absent' | 'stopped' | 'starting' | 'running' | 'stopping' | 'restarting' | 'failed';
+  readonly mainPid: number | null;
+  readonly restarts: number;
+  /** Why it is not running, or what it is doing while it starts. */
+  readonly reason: string | null;
+  readonly exitReason: ExitReason | undefined;
+  /** Identifies one run of the unit; empty before the first. */
+  readonly invocation: string;
+}
+
+/**
+ * `text` is what `systemctl show -p …` wrote about one unit. Throws CallFailedError if it does not give the unit's
+ * state, which must not be mistaken for a stopped unit.
+ */
+export function parseUnitStatus(text: string): UnitStatus {
+  const shown = new Map(text.split('\n').map((line) => [line.slice(0, line.indexOf('=')), afterEqual(line)]));
+  const of = (property: Property): string => shown.get(property) ?? '';
+  if (of('ActiveState') === '' || of('LoadState') === '')
+    throw failCall('failed', `systemctl did not say how the unit is: '${text.slice(0, 200)}'`);
+  const state = stateOf(of);
+  const mainPid = Number(of('MainPID')) || null;
+  const [exitReason, why] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
+  return {
+    state,
+    mainPid: state === 'restarting' ? null : mainPid,
+    restarts: Number(of('NRestarts')) || 0,
+    reason: why ?? (state === 'starting' ? of('StatusText') || null : null),
+    exitReason,
+    invocation: of('InvocationID'),
+  };
+}
+
+type Shown = (property: Property) => string;
+
+function afterEqual(line: string): string {
+  return line.slice(line.indexOf('=') + 1);
+}
+
+function stateOf(of: Shown): UnitStatus['state'] {
+  const sub = of('SubState');
+  // Since systemd 254 also "auto-restart-queued", and "failed-before-auto-restart" for a moment.
+  if (sub.includes('auto-restart')) return 'restarting';
+  switch (of('ActiveState')) {
+    case 'active':
+    case 'reloading':
+      return 'running';
+    case 'activating':
+      return 'starting';
+    case 'deactivating':
+      return 'stopping';
+    case 'failed':
+      return 'failed';
+    default:
+      return of('LoadState') === 'loaded' ? 'stopped' : 'absent';
+  }
+}
+
+type Down = readonly [ExitReason, why: string];
+
+/** Keyed by the unit's `Result`, for ends without an exit code or signal of the node. */
+const byResult: Readonly<Record<string, Down>> = {
+  watchdog: ['watchdog', 'the node gave no sign of life for too long and was ended by the watchdog'],
+  'start-limit-hit': ['startLimit', 'it was started too often within a short time, and systemd has given up'],
+  timeout: ['timeout', 'it took too long to start or to stop and was ended by systemd'],
+  'oom-kill': ['outOfMemory', 'the host ran out of memory and the kernel ended the node'],
+  protocol: ['unknown', 'the node ended before it had said that it is ready'],
+  resources: ['notStarted', 'systemd could not set up what the unit asks for, such as a folder of its own'],
+};
+
+/** `ExecMainCode` is si_code of waitid(2): 1 exited, 2 killed, 3 dumped. */
+function whyDown(of: Shown): Down {
+  const [result, status] = [of('Result'), Number(of('ExecMainStatus'))];
+  if (result === 'success') return whyExited(0);
+  if (result === 'exit-code') return whyExited(Number(of('ExecMainCode')) === 1 ? status : null);
+  if (result === 'signal' || result === 'core-dump')
+    return ['signal', describeExit({ code: null, signal: signalName(status) })];
+  return byResult[result] ?? ['unknown', `systemd says: ${result || 'nothing'}`];
+}
+
+/** Reads one of systemd's own lines in the unit's journal. null: it tells of no exit with an error. */
+export function exitInJournal(line: string): ExitReason | null {
+  const code = /: Main process exited, code=exited, status=(\d+)/.exec(line)?.[1];
+  if (code !== undefined) return whyExited(Number(code))[0];
+  if (/: Watchdog timeout /.test(line)) return 'watchdog';
+  if (/: Failed with result 'signal'/.test(line)) return 'signal';
+  return byResult[/: Failed with result '([\w-]+)'/.exec(line)?.[1] ?? '']?.[0] ?? null;
+}
+
+function signalName(number: number): string {
+  return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
+}
+
+/**
+ * Exit codes from 200 on are systemd's own, for failures before the program starts (systemd.exec(5), "Process exit
+ * codes").
+ */
+function whyExited(code: number | null): Down {
+  if (code !== null && code >= 200)
+    return [
+      'notStarted',
+      bySystemdCode[code] ?? `systemd could not start the program (exit code ${code}, see systemd.exec(5))`,
+    ];
+  const exit = { code, signal: null };
+  const isFutile = code !== null && restartIsFutile.has(code);
+  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? whyLeftDown(code) : '')];
+}
+
+const bySystemdCode: Readonly<Record<number, string>> = {
+  203: 'the program that the unit names is not there or cannot be executed',
+  217: 'the user that the unit names does not exist',
+  226: 'a folder that the unit names is not there: is the data disk mounted?',
+};
+
+export function serviceStateOf(nodeId: string, unit: string, status: UnitStatus): ServiceState {
+  const { restarts, mainPid: pid, reason, exitReason } = status;
+  switch (status.state) {
+    case 'absent':
+      return { nodeId, state: 'stopped', pid: null, restarts, reason: `systemd knows no unit ${unit}` };
+    case 'starting':
+    case 'stopping':
+      return { nodeId, state: pid === null ? 'restarting' : 'running', pid, restarts, reason };
+    default:
+      return { nodeId, state: status.state, pid, restarts, reason, exitReason };
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Finds a target among entries, and keeps the state of that moment. The machine executes the entries after it too, so
+ * that the checksum at the end of the piece covers the state that is kept.
+ */
+import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
+import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
+import type { Piece } from '../../../shared/contract/services/pieces.ts';
+import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
+import { type Command, decodeCommand, encodeCommand, stampTimeOf } from '../../../kv/command.ts';
+import type { LeaseEnd } from '../../../kv/lease-request.ts';
+import { KeyValueMachine } from '../../../kv/machine.ts';
+import type { MachineSnapshot } from '../../../kv/snapshot-view.ts';
+
+export interface State {
+  readonly view: MachineSnapshot;
+  readonly revision: number;
+  readonly keys: number;
+  readonly revisionAtUnixMs: number | null;
+}
+
+export class Stop {
+  /** No later entry can change the state that is kept, except one that sets wrong times back. */
+  isFound = false;
+  /** Revisions without a time follow this one, and nothing tells whether they are before the target. */
+  unsureAfter: number | null = null;
+  readonly #machine: KeyValueMachine;
+  readonly #target: RestoreTarget;
+  #kept: State | null = null;
+  /** The first part of the entry after the kept state, if the target lies inside that entry. */
+  #part: Uint8Array | null = null;
+
+  constructor(machine: KeyValueMachine, target: RestoreTarget) {
+    this.#machine = machine;
+    this.#target = target;
+    this.isFound = target.kind === 'revision' && machine.revision === target.revision;
+    if (this.isFound) this.#kept = stateOf(machine);
+  }
+
+  apply(slot: Slot, value: Uint8Array, { revision, untilUnixMs }: Piece): void {
+    const target = this.#target;
+    const { lastUnixMs } = this.#machine.stamps;
+    const isNear = !this.isFound && value.length > 0 && !isConfigurationValue(value);
+    if (isNear && target.kind === 'time') this.#towardsTime(slot, value, { atUnixMs: target.atUnixMs, untilUnixMs });
+    else if (isNear && target.kind === 'revision' && target.revision <= revision)
+      this.#towardsRevision(slot, value, target.revision);
+    else this.#machine.apply(slot, value);
+    // Wrong times were set back, so what seemed to be after the target is before it.
+    if (target.kind === 'time' && lastUnixMs > target.atUnixMs && this.#machine.stamps.lastUnixMs <= target.atUnixMs)
+      this.#goOn();
+  }
+
+  /** Call it once, after the last entry. */
+  async state(): Promise<State> {
+    const kept = this.#kept ?? stateOf(this.#machine);
+    if (this.#part === null) return kept;
+    const machine = await KeyValueMachine.restore(kept.view.chunks());
+    machine.apply(machine.appliedUpTo + 1, this.#part);
+    return stateOf(machine);
+  }
+
+  #towardsRevision(slot: Slot, value: Uint8Array, revision: number): void {
+    const machine = this.#machine;
+    const part = partUpTo(machine, decodeCommand(value), revision);
+    const before = part === null ? null : stateOf(machine);
+    machine.apply(slot, value);
+    this.isFound = machine.revision >= revision;
+    if (machine.revision > revision) {
+      [this.#kept, this.#part] = [before, part];
+      return;
+    }
+    before?.view.close();
+    if (this.isFound) this.#kept = stateOf(machine);
+  }
+
+  /** Each node stamps its own commands, so one that makes no revision may be later than a revision after it. */
+  #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
+    const machine = this.#machine;
+    const stampedAt = stampTimeOf(value);
+    const { revision } = machine;
+    if (stampedAt !== null && stampedAt > atUnixMs) this.#kept ??= stateOf(machine);
+    else if (stampedAt !== null) this.unsureAfter = null;
+    machine.apply(slot, value);
+    if (machine.revision === revision) return;
+    if (this.#kept === null) {
+      if (stampedAt === null && untilUnixMs > atUnixMs) this.unsureAfter ??= revision;
+    } else if (stampedAt === null || machine.stamps.lastUnixMs > atUnixMs) this.isFound = true;
+    else this.#goOn();
+  }
+
+  #goOn(): void {
+    this.#kept?.view.close();
+    this.#kept = null;
+    this.isFound = false;
+  }
+}
+
+function stateOf(machine: KeyValueMachine): State {
+  const { revision, keyCount: keys, stamps } = machine;
+  return { view: machine.snapshot(), revision, keys, revisionAtUnixMs: stamps.of(revision)?.atUnixMs ?? null };
+}
+
+/** An expiry makes a revision for each lease with keys. Returns it without the leases after `revision`, or null if it ends before. */
+function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command, revision: number): Uint8Array | null {
+  if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
+  const { leases } = machine;
+  const ended = new Set<bigint>();
+  const request: LeaseEnd[] = [];
+  for (const end of operation.request) {
+    request.push(end);
+    if (leases.get(end.id)?.renewedAt === end.renewedAt && leases.keysOf(end.id).length > 0) ended.add(end.id);
+    if (machine.revision + ended.size === revision) return encodeCommand(envelope, { ...operation, request });
+  }
+  return null;
+}

@@ -1,0 +1,40 @@
+/** Executes salvaged values on a salvaged snapshot, and writes the result as a snapshot file. */
+import type { BuildOrder, Salvaged } from '../../../shared/contract/cluster/salvage.ts';
+import { KeyValueMachine } from '../../../kv/machine.ts';
+import { leaveSlotZero, machineOfSeed } from '../../../server/birth/seed-content.ts';
+import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
+import { writeSeedFile } from '../seed-file.ts';
+import { readEntries } from './entries.ts';
+
+const NOTHING = new Uint8Array(0);
+
+/** Throws if an input is damaged or a slot is missing. The file is durable when this resolves. */
+export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
+  const machine = await firstState(order);
+  await execute(machine, order);
+  leaveSlotZero(machine);
+  const { revision, keyCount: keys } = machine;
+  return { revision, keys, ...(await writeSeedFile(machine.snapshot(), order.to)) };
+}
+
+async function firstState({ snapshot, revisionBump }: BuildOrder): Promise<KeyValueMachine> {
+  if (snapshot === null) return new KeyValueMachine();
+  if (revisionBump === undefined) return KeyValueMachine.restore(readSnapshotFile(snapshot));
+  const machine = await machineOfSeed(snapshot, revisionBump);
+  leaveSlotZero(machine);
+  return machine;
+}
+
+async function execute(machine: KeyValueMachine, { entries, empty, upTo }: BuildOrder): Promise<void> {
+  const streams = await Promise.all(
+    entries.map(readEntries).map(async (stream) => ({ stream, next: (await stream.next()).value })),
+  );
+  for (let slot = machine.appliedUpTo + 1; slot <= upTo; slot++) {
+    const source = streams.find(({ next }) => next?.slot === slot);
+    if (source?.next) {
+      machine.apply(slot, source.next.value);
+      source.next = (await source.stream.next()).value;
+    } else if (empty.some((range) => range.from <= slot && slot <= range.upTo)) machine.apply(slot, NOTHING);
+    else throw new Error(`the value of slot ${slot} is missing`);
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * `synod-node salvage`, which the engine runs for a recovery: `survey` and `entries` on a host, `build` on its own
+ * computer. None of them changes a data folder.
+ */
+import { writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { parseArgs } from 'node:util';
+import { parseRanges } from '../../../shared/contract/cluster/salvage.ts';
+import { buildSnapshot } from './build.ts';
+import { encodeEntries } from './entries.ts';
+import { openSalvagedLog } from './salvaged-log.ts';
+import { surveyDisk } from './survey.ts';
+
+const text = { type: 'string' } as const;
+const options = {
+  data: text,
+  state: text,
+  slots: text,
+  snapshot: text,
+  'revision-bump': text,
+  entries: { type: 'string', multiple: true },
+  empty: text,
+  'up-to': text,
+  to: text,
+} as const;
+
+export async function runSalvage(argv: readonly string[]): Promise<number> {
+  const { values, positionals } = parseArgs({ args: [...argv], options, allowPositionals: true });
+  const given = (name: 'data' | 'slots' | 'up-to' | 'to'): string => {
+    const value = values[name];
+    if (value === undefined) throw new Error(`--${name} is missing`);
+    return value;
+  };
+  const source = () => ({ dataDir: given('data'), stateDir: values.state ?? null });
+  yieldToNodes();
+  switch (positionals.join(' ')) {
+    case 'survey':
+      return print([JSON.stringify(await surveyDisk(source()))]);
+    case 'entries':
+      return print(encodeEntries(openSalvagedLog(source()), parseRanges(given('slots'))));
+    case 'build': {
+      const { snapshot = null, entries = [], empty = '', 'revision-bump': bump } = values;
+      const revisionBump = bump === undefined ? undefined : Number(bump);
+      const order = { snapshot, entries, empty: parseRanges(empty), upTo: Number(given('up-to')), to: given('to') };
+      return print([JSON.stringify(await buildSnapshot({ ...order, revisionBump }))]);
+    }
+    default:
+      throw new Error('expected survey, entries or build');
+  }
+}
+
+/** If memory runs out, the kernel must end this process and not a node, which may hold the last copy of its state. */
+function yieldToNodes(): void {
+  try {
+    writeFileSync('/proc/self/oom_score_adj', '1000');
+  } catch {
+    // Only Linux has the file.
+  }
+}
+
+async function print(output: Iterable<string | Buffer>): Promise<number> {
+  await pipeline(Readable.from(output), process.stdout, { end: false });
+  await new Promise((resolve) => process.stdout.write('', resolve));
+  return 0;
+}

@@ -1,0 +1,48 @@
+/** Values of a log as a stream, for another computer. Each is: slot u64, length u32, CRC-32 u32, value; little-endian. */
+import { createReadStream } from 'node:fs';
+import { crc32 } from 'node:zlib';
+import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
+import type { SlotRange } from '../../../shared/contract/cluster/salvage.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../storage/safe-integer.ts';
+import type { SalvagedLog } from './salvaged-log.ts';
+
+const HEADER_BYTES = 16;
+const BLOCK_BYTES = 1 << 20;
+
+/** Throws if the log has no intact value for one of the slots. */
+export function* encodeEntries(log: Pick<SalvagedLog, 'entry'>, ranges: readonly SlotRange[]): Generator<Buffer> {
+  let block: Uint8Array[] = [];
+  let bytes = 0;
+  for (const { from, upTo } of ranges)
+    for (let slot = from; slot <= upTo; slot++) {
+      const entry = log.entry(slot);
+      if (entry === null) throw new Error(`the log no longer has the value of slot ${slot}`);
+      const header = Buffer.allocUnsafe(HEADER_BYTES);
+      writeSafeInteger(header, slot, 0);
+      header.writeUInt32LE(entry.value.length, 8);
+      header.writeUInt32LE(entry.digest, 12);
+      block.push(header, entry.value);
+      bytes += HEADER_BYTES + entry.value.length;
+      if (bytes < BLOCK_BYTES) continue;
+      yield Buffer.concat(block);
+      block = [];
+      bytes = 0;
+    }
+  yield Buffer.concat(block);
+}
+
+/** Throws if a value is damaged or cut off. */
+export async function* readEntries(path: string): AsyncGenerator<{ slot: Slot; value: Uint8Array }, void, void> {
+  let rest: Buffer = Buffer.alloc(0);
+  for await (const chunk of createReadStream(path, { highWaterMark: BLOCK_BYTES })) {
+    rest = Buffer.concat([rest, chunk as Buffer]);
+    while (rest.length >= HEADER_BYTES && rest.length >= HEADER_BYTES + rest.readUInt32LE(8)) {
+      const slot = readSafeInteger(rest, 0);
+      const value = rest.subarray(HEADER_BYTES, HEADER_BYTES + rest.readUInt32LE(8));
+      if (crc32(value) !== rest.readUInt32LE(12)) throw new Error(`${path}: the value of slot ${slot} is damaged`);
+      rest = rest.subarray(HEADER_BYTES + value.length);
+      yield { slot, value };
+    }
+  }
+  if (rest.length > 0) throw new Error(`${path} ends within a value`);
+}

@@ -1,0 +1,117 @@
+/** Opens the log of a data folder for reading, without what a start insists on: an intact superblock, mark and end. */
+import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
+import type { Entry } from '../../../shared/contract/cluster/peer.ts';
+import { FORMER_SUPERBLOCK, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
+import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from '../../../storage/log/commands.ts';
+import { decodeMark } from '../../../storage/log/mark.ts';
+import { saltOf } from '../../../storage/log/record.ts';
+import { entryAt, type RecoveredLog, recoverLog } from '../../../storage/log/scan.ts';
+import { productSizes } from '../../../storage/sizes.ts';
+import { STORAGE_FORMAT, superblockCopies } from '../../../storage/superblock.ts';
+
+const identitySchema = z.object({
+  formatVersion: z.literal(STORAGE_FORMAT).optional(),
+  clusterId: z.string().optional(),
+  nodeId: z.string(),
+  incarnation: z.string(),
+});
+type Identity = z.infer<typeof identitySchema>;
+
+export interface SalvagedLog {
+  /** null: no copy of the superblock is intact. */
+  readonly identity: Identity | null;
+  /** null: it has no record that can be checked. */
+  readonly log: RecoveredLog | null;
+  readonly troubles: string[];
+  /** null: the log has no intact value for this slot. Fast for ascending slots. */
+  entry(slot: Slot): Entry | null;
+}
+
+export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedLog {
+  const troubles: string[] = [];
+  const identity = superblockIn(dataDir);
+  if (identity === null) troubles.push('its superblock is lost');
+  const segments = namesIn(join(dataDir, LOG_FOLDER)).flatMap((name) => segmentOf(name) ?? []);
+  let cached: { readonly segment: number; readonly bytes: Uint8Array } | null = null;
+  const read = (segment: number): Uint8Array => {
+    if (cached?.segment !== segment) cached = { segment, bytes: bytesOf(join(dataDir, segmentFile(segment))) };
+    return cached.bytes;
+  };
+  for (const { incarnation } of identity === null ? birthsIn(stateDir) : [identity]) {
+    const salt = saltOf(incarnation);
+    const mark = decodeMark(bytesOf(join(dataDir, MARK_FILE)), salt);
+    const options = { salt, mark: mark ?? { upTo: 0, slot: 0 }, segmentBytes: productSizes.segmentBytes };
+    const found = recoverLog({ segments, read }, options);
+    // No record checks with the salt of another birth.
+    if (identity === null && found.position.nextNumber === 1) continue;
+    const amnesia = found.amnesia ?? (mark === null ? 'nobody can tell how long its log was' : null);
+    if (amnesia !== null) troubles.push(amnesia);
+    const entry = (slot: Slot) => {
+      const place = found.index.find(slot);
+      const held = place && entryAt(read(place.segment), place.offset, salt);
+      return held?.slot === slot ? held : null;
+    };
+    return { identity, log: { ...found, amnesia }, troubles, entry };
+  }
+  return { identity, log: null, troubles, entry: () => null };
+}
+
+/** One intact copy is enough, since nothing votes from it. */
+function superblockIn(dataDir: string): Identity | null {
+  const copies = ['superblock', FORMER_SUPERBLOCK].flatMap((name) => superblockCopies(bytesOf(join(dataDir, name))));
+  return copies.flatMap(identityIn)[0] ?? null;
+}
+
+function birthsIn(stateDir: string | null): Identity[] {
+  if (stateDir === null) return [];
+  const notes = namesIn(stateDir).filter((name) => /^born.*\.json$/.test(name));
+  return notes.flatMap((name) => identityIn(bytesOf(join(stateDir, name)).toString('utf8')));
+}
+
+function identityIn(text: string | null): Identity[] {
+  try {
+    return [identitySchema.parse(JSON.parse(text ?? ''))];
+  } catch {
+    return [];
+  }
+}
+
+const SECTOR_BYTES = 4096;
+
+/** What the disk has lost or cannot read counts as zeros, so that the rest can still be used. */
+function bytesOf(path: string): Buffer {
+  return unlessLost(() => readFileSync(path)) ?? unlessLost(() => sectorBySector(path)) ?? Buffer.alloc(0);
+}
+
+function sectorBySector(path: string): Buffer {
+  const file = openSync(path, 'r');
+  try {
+    const bytes = Buffer.alloc(fstatSync(file).size);
+    for (let at = 0; at < bytes.length; at += SECTOR_BYTES)
+      unlessLost(() => readSync(file, bytes.subarray(at, at + SECTOR_BYTES), { position: at }));
+    return bytes;
+  } finally {
+    closeSync(file);
+  }
+}
+
+export function namesIn(folder: string): string[] {
+  return unlessLost(() => readdirSync(folder)) ?? [];
+}
+
+/** Other errors, such as a lack of rights or memory, say nothing about the data and must not look like their loss. */
+export function isLoss(error: unknown): boolean {
+  return ['ENOENT', 'EIO', 'EISDIR', 'ENOTDIR', 'EBADMSG'].includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
+function unlessLost<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (isLoss(error)) return null;
+    throw error;
+  }
+}

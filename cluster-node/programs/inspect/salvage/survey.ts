@@ -1,0 +1,101 @@
+/** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { decodeConfiguration, isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
+import { addSlot, type DiskSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
+import { parseGenerationId } from '../../../shared/contract/cluster/generation.ts';
+import { shownValue } from '../../../server/admin/shown-value.ts';
+import { LogNotes } from '../../../server/state/log-notes.ts';
+import { readQuarantine } from '../../../server/state/quarantine.ts';
+import { DataDamagedError } from '../../../storage/errors.ts';
+import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
+import { parseKnownDisks } from '../../../storage/notes.ts';
+import { type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
+import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
+import { caughtUpTimes } from './caught-up-times.ts';
+import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
+
+const SHOWN_AT_MOST = 50;
+
+export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
+  const salvaged = openSalvagedLog(source);
+  const { identity, log, troubles } = salvaged;
+  const snapshot = await newestSnapshot(source.dataDir, { generationId: identity?.clusterId, troubles });
+  const chosenUpTo = Math.max(log?.knownDecidedUpTo ?? 0, snapshot?.slot ?? 0);
+  const damaged: DiskSurvey['damaged'] = [];
+  const faulty = log?.faulty.filter(({ slot }) => slot > (snapshot?.slot ?? 0)) ?? [];
+  for (const { slot, ballot } of faulty) addSlot(damaged, slot, { ballot });
+  if (faulty.length > 0)
+    troubles.push(`its log has lost ${faulty.length === 1 ? 'a value' : `${faulty.length} values`}`);
+  const generationId = identity?.clusterId ?? snapshot?.clusterId ?? null;
+  return {
+    generationId,
+    nodeId: identity?.nodeId ?? null,
+    snapshot: snapshot && { slot: snapshot.slot, file: snapshot.file, bytes: snapshot.fileBytes },
+    chosenUpTo,
+    ...valuesIn(salvaged, { snapshot, chosenUpTo }),
+    damaged,
+    isWhole: log !== null && log.amnesia === null && faulty.length === 0,
+    ...(identity && log && { mark: { incarnation: identity.incarnation, syncedUpTo: log.position.nextNumber - 1 } }),
+    peerMarks: await readFile(join(source.dataDir, KNOWN_DISKS_FILE), 'utf8')
+      .then(parseKnownDisks)
+      .catch(() => ({})),
+    ...(await differencesIn(source.dataDir)),
+    caughtUp: await caughtUpTimes(source.dataDir, parseGenerationId(generationId ?? '').number),
+    nowUnixMs: Date.now(),
+    troubles,
+  };
+}
+
+async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differsAt' | 'differsFrom'>> {
+  const notes = new LogNotes(dataDir, { warn: () => undefined });
+  const differsAt = await notes.readOddAt();
+  return { ...(differsAt !== null && { differsAt }), differsFrom: [...(await notes.readDiffering()).keys()] };
+}
+
+type Values = Pick<DiskSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'>;
+
+function valuesIn(salvaged: SalvagedLog, known: { snapshot: SnapshotInfo | null; chosenUpTo: number }): Values {
+  const { log } = salvaged;
+  const { snapshot, chosenUpTo } = known;
+  const first = snapshot && { configuration: decodeConfiguration(snapshot.configuration), isChosen: true };
+  const values: Values = { chosen: [], accepted: [], configurations: first ? [first] : [], shown: [] };
+  if (log === null) return values;
+  for (let slot = Math.max(log.index.firstSlot, (snapshot?.slot ?? 0) + 1); slot <= log.position.acceptedUpTo; slot++) {
+    const entry = salvaged.entry(slot);
+    if (entry === null) continue;
+    const { ballot, value } = entry;
+    const isChosen = slot <= chosenUpTo;
+    if (isChosen) addSlot(values.chosen, slot, {});
+    else addSlot(values.accepted, slot, { ballot });
+    if (!isChosen && values.shown.length < SHOWN_AT_MOST) values.shown.push({ slot, ballot, value: shownValue(value) });
+    if (isConfigurationValue(value))
+      values.configurations.push({ configuration: decodeConfiguration(value), isChosen });
+  }
+  return values;
+}
+
+async function newestSnapshot(
+  dataDir: string,
+  { generationId, troubles }: { generationId: string | undefined; troubles: string[] },
+): Promise<(SnapshotInfo & { file: string }) | null> {
+  const quarantine = await readQuarantine(dataDir).catch((error: unknown) =>
+    isLoss(error) ? null : Promise.reject(error),
+  );
+  const trustedUpTo = quarantine === null || quarantine.isOver ? Number.POSITIVE_INFINITY : quarantine.trustedUpTo;
+  for (const name of namesIn(join(dataDir, 'snapshots')).sort().reverse()) {
+    const slot = snapshotSlotOf(name);
+    if (slot === null) continue;
+    const file = `snapshots/${name}`;
+    if (slot > trustedUpTo) {
+      troubles.push(`${file} differed from the other nodes' state`);
+      continue;
+    }
+    const info = await verifySnapshotFile(join(dataDir, file)).catch((error: unknown) =>
+      error instanceof DataDamagedError || isLoss(error) ? null : Promise.reject(error),
+    );
+    if (info?.slot === slot && info.clusterId === (generationId ?? info.clusterId)) return { ...info, file };
+    troubles.push(`${file} is damaged`);
+  }
+  return null;
+}

@@ -1,0 +1,141 @@
+/** `synod-node maintenance`: takes and releases this host's turn through its own nodes, with no console. */
+import { homedir } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import * as z from 'zod';
+import { askNode } from '../agent/ask-node.ts';
+import { type FoundFolder, listNodeFolders } from '../agent/node-folders.ts';
+import { hostPlace } from '../../shared/contract/host/host-layout.ts';
+import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../shared/contract/services/host-turn.ts';
+import {
+  DEFAULT_TURN_MS,
+  TURN_CALL_MS,
+  type TurnResult,
+  turnBounds,
+  turnWaitBounds,
+} from '../../shared/contract/services/maintenance.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { CallFailedError } from '../supervisor/socket-call.ts';
+
+const USAGE = `usage: synod-node maintenance enter [--for 1h] [--wait 0s] [--allow-degraded] [--place home|system]
+       synod-node maintenance exit [--wait 10m] [--force] [--place home|system]
+exit codes: 0 done, 1 a node cannot be asked, 2 wrong use, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
+
+const exitCodes: Readonly<Record<TurnResult['kind'] | 'wrongUse', number>> = {
+  done: 0,
+  noAnswer: 1,
+  tooOld: 1,
+  wrongUse: 2,
+  held: 3,
+  wouldLoseQuorum: 4,
+  degraded: 4,
+  tooFewVoters: 4,
+  stillLeads: 4,
+  notLevel: 5,
+};
+const CATCH_UP_MS = 600_000;
+const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+const duration = ({ min, max }: typeof turnBounds) =>
+  z
+    .string()
+    .regex(/^\d+[smhd]$/, 'give a whole number and a unit, such as 90s, 30m or 2h')
+    .transform((text) => Number.parseInt(text, 10) * (unitMs[text.slice(-1)] ?? 0))
+    .refine((ms) => ms >= min && ms <= max, `give ${formatDuration(min)} to ${formatDuration(max)}`);
+const placeSchema = z.enum(['home', 'system']).optional();
+const orderSchema = z.discriminatedUnion('command', [
+  z.strictObject({
+    command: z.literal('enter'),
+    place: placeSchema,
+    wait: duration(turnWaitBounds).default(0),
+    for: duration(turnBounds).default(DEFAULT_TURN_MS),
+    'allow-degraded': z.boolean().default(false),
+  }),
+  z.strictObject({
+    command: z.literal('exit'),
+    place: placeSchema,
+    wait: duration(turnWaitBounds).default(CATCH_UP_MS),
+    force: z.boolean().default(false),
+  }),
+]);
+type Order = z.infer<typeof orderSchema>;
+
+export async function runMaintenance(argv: readonly string[]): Promise<number> {
+  if (argv.includes('--help')) return end('done', USAGE);
+  const order = orderIn(argv);
+  if (typeof order === 'string') return end('wrongUse', `${order}\n${USAGE}`);
+  const isOfSystem = hostPlace('system').roots.some((root) => process.argv[1]?.startsWith(`${root}/`));
+  const place = hostPlace(order.place ?? (isOfSystem ? 'system' : 'home'), homedir());
+  const found = await listNodeFolders(place).catch(() => []);
+  // Success would let the wrong user reboot a host that has nodes.
+  if (found.length === 0)
+    return end(
+      'noAnswer',
+      `No node is found in ${place.nodesDir}. Run this as ${place.name === 'system' ? 'root' : "the nodes' login"}.`,
+    );
+  const result = await carryOut(order, found.map(turnOf));
+  if (result.kind !== 'done') return end(result.kind, result.reason);
+  if (order.command === 'exit') return end('done', 'This host is not in maintenance.');
+  return end('done', `This host is in maintenance and may go down, for ${formatDuration(order.for)}.`);
+}
+
+/** A string says what is wrong. */
+function orderIn([command, ...args]: readonly string[]): Order | string {
+  if (command !== 'enter' && command !== 'exit') return 'Give enter or exit.';
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
+  try {
+    const { values } = parseArgs({
+      args,
+      options: { place: text, wait: text, for: text, 'allow-degraded': flag, force: flag },
+    });
+    return orderSchema.parse({ command, ...values });
+  } catch (error) {
+    if (!(error instanceof z.ZodError)) return (error as Error).message;
+    const say = (issue: z.core.$ZodIssue) =>
+      issue.code === 'unrecognized_keys'
+        ? `${command} does not take --${issue.keys.join(', --')}.`
+        : `--${String(issue.path[0])}: ${issue.message}.`;
+    return error.issues.map(say).join('\n');
+  }
+}
+
+function carryOut(order: Order, turns: readonly NodeTurn[]): Promise<TurnResult> {
+  const attempt = () =>
+    order.command === 'enter'
+      ? takeTurns(turns, { forMs: order.for, allowsDegraded: order['allow-degraded'] })
+      : releaseTurns(turns, order.force);
+  let told = '';
+  return keepTrying(attempt, {
+    waitMs: order.wait,
+    nowMs: () => performance.now(),
+    pause: ({ kind, reason }) => {
+      if (kind !== told) process.stderr.write(`Waiting: ${reason}\n`);
+      told = kind;
+      return sleep(500 + 1500 * Math.random());
+    },
+  });
+}
+
+function turnOf(found: FoundFolder): NodeTurn {
+  const { nodeId } = found;
+  const ask = async (call: 'takeTurn' | 'releaseTurn', params: object): Promise<TurnResult> => {
+    if (found.folder === null) return { kind: 'noAnswer', reason: found.why };
+    try {
+      return await askNode(found.folder, { call, params: { forNodeId: nodeId, ...params }, timeoutMs: TURN_CALL_MS });
+    } catch (error) {
+      if (!(error instanceof CallFailedError)) throw error;
+      if (error.callError.kind === 'badRequest')
+        return { kind: 'tooOld', reason: `${nodeId} runs an earlier release. Upgrade its cluster.` };
+      return { kind: 'noAnswer', reason: `${nodeId} cannot be asked: ${error.message}.` };
+    }
+  };
+  return {
+    take: (wish) => ask('takeTurn', wish),
+    release: (isForced, turnId) => ask('releaseTurn', { isForced, turnId }),
+  };
+}
+
+function end(kind: keyof typeof exitCodes, text: string): number {
+  process[kind === 'done' ? 'stdout' : 'stderr'].write(`${text}\n`);
+  return exitCodes[kind];
+}

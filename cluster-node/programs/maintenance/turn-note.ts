@@ -1,0 +1,80 @@
+/** The one turn that this node has granted, and the turns that it knows to have ended. Both survive a restart. */
+import * as z from 'zod';
+import { type Turn, turnSchema } from '../../shared/contract/services/maintenance.ts';
+
+export interface TurnNoteParts {
+  /** What `write` was last given. */
+  readonly kept: string | null;
+  readonly write: (text: string) => Promise<void>;
+  readonly isMember: (nodeId: string) => boolean;
+  readonly monotonicMs: () => number;
+  readonly unixMs: () => number;
+}
+
+const noteSchema = z.object({ atUnixMs: z.number(), turn: turnSchema.nullable(), ended: z.array(z.string()) });
+const MOST_ENDED = 256;
+
+export class TurnNote {
+  readonly #parts: TurnNoteParts;
+  #granted: (Omit<Turn, 'remainingMs'> & { readonly untilMs: number }) | null = null;
+  #ended: readonly string[];
+  #written = Promise.resolve(true);
+
+  constructor(parts: TurnNoteParts) {
+    this.#parts = parts;
+    const note = noteIn(parts.kept);
+    this.#ended = note?.ended ?? [];
+    // The clock may have been set back since.
+    if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, parts.unixMs() - note.atUnixMs));
+  }
+
+  get turn(): Turn | null {
+    if (this.#granted === null) return null;
+    const { untilMs, ...turn } = this.#granted;
+    const remainingMs = Math.round(untilMs - this.#parts.monotonicMs());
+    return remainingMs > 0 && this.#parts.isMember(turn.nodeId) ? { ...turn, remainingMs } : null;
+  }
+
+  hasEnded(turnId: string): boolean {
+    return this.#ended.includes(turnId);
+  }
+
+  /** True once the grant is on disk. It lasts at least as long as a turn that it replaces. */
+  async grant(wanted: Turn, replaces: readonly string[] = []): Promise<boolean> {
+    const held = this.turn ?? wanted;
+    if (![wanted.turnId, ...replaces].includes(held.turnId) || this.hasEnded(wanted.turnId)) return false;
+    this.#hold(wanted, Math.max(wanted.remainingMs, held.remainingMs));
+    return this.#write();
+  }
+
+  async end(turnId: string): Promise<void> {
+    if (this.hasEnded(turnId)) return;
+    this.#ended = [...this.#ended, turnId].slice(-MOST_ENDED);
+    if (this.#granted?.turnId === turnId) this.#granted = null;
+    await this.#write();
+  }
+
+  #hold({ turnId, nodeId, isStop }: Turn, forMs: number): void {
+    this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#parts.monotonicMs() + forMs };
+  }
+
+  #write(): Promise<boolean> {
+    const { write, unixMs } = this.#parts;
+    this.#written = this.#written
+      .then(() => write(JSON.stringify({ atUnixMs: unixMs(), turn: this.turn, ended: this.#ended })))
+      .then(
+        () => true,
+        () => false,
+      );
+    return this.#written;
+  }
+}
+
+/** A node whose note is damaged learns the turn from the others. */
+function noteIn(text: string | null) {
+  try {
+    return noteSchema.parse(JSON.parse(text ?? ''));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * What the simulated nodes have decided, and the state after each slot. They share it, so a node's machine is only its
+ * applied slot, and a node that decides another value in a slot is caught at once.
+ */
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  decodeConfiguration,
+  isConfigurationValue,
+} from '../../shared/contract/cluster/configuration.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import { Violation } from './violation.ts';
+
+const WRITE = 1;
+
+interface SlotState {
+  readonly value: Uint8Array;
+  /** The number of the write that took effect in this slot; null if none did. */
+  readonly write: number | null;
+  /** For each key, the number of its last write. */
+  readonly registers: ReadonlyMap<number, number>;
+  /** In force from the next slot on. */
+  readonly configuration: Configuration;
+}
+
+/** `number` is unique in the cluster. */
+export function encodeWrite(key: number, number: number): Uint8Array {
+  const value = Buffer.of(WRITE, key, 0, 0, 0, 0);
+  value.writeUInt32BE(number, 2);
+  return value;
+}
+
+export class DecidedLog {
+  readonly #states: SlotState[];
+  /** A write that is decided twice takes effect once. */
+  readonly #written = new Set<number>();
+
+  constructor(configuration: Configuration) {
+    this.#states = [{ value: new Uint8Array(), write: null, registers: new Map(), configuration }];
+  }
+
+  /** Throws Violation for a slot that no node has decided. */
+  after(slot: Slot = this.#states.length - 1): SlotState {
+    const state = this.#states[slot];
+    if (state === undefined) throw new Violation('delivery in order', `slot ${slot} was skipped`);
+    return state;
+  }
+
+  /** Throws Violation if the slot was decided with another value. */
+  learn({ slot, value }: Entry): void {
+    const known = (this.#states[slot] ??= this.#apply(this.after(slot - 1), value));
+    if (Buffer.compare(known.value, value) !== 0) throw new Violation('one chosen value per slot', `slot ${slot}`);
+  }
+
+  #apply(before: SlotState, value: Uint8Array): SlotState {
+    const unchanged = { ...before, value, write: null };
+    if (isConfigurationValue(value)) {
+      const configuration = decodeConfiguration(value);
+      return configuration.configId === before.configuration.configId + 1 ? { ...unchanged, configuration } : unchanged;
+    }
+    const bytes = Buffer.from(value);
+    const write = bytes[0] === WRITE ? bytes.readUInt32BE(2) : null;
+    if (write === null || this.#written.has(write)) return unchanged;
+    this.#written.add(write);
+    return { ...unchanged, write, registers: new Map(before.registers).set(bytes.readUInt8(1), write) };
+  }
+}

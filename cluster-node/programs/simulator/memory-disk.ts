@@ -1,0 +1,80 @@
+/**
+ * One node's disk as a list of records of which a prefix is synced. A crash keeps that prefix and, by chance, some of
+ * what followed, since a record may reach the platter without anyone having been told.
+ */
+import type { Random } from '../../shared/basics/random.ts';
+import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { DurableRecord, RecoveredState } from '../../paxos/interface.ts';
+
+export interface WrittenRecord {
+  readonly sequence: number;
+  /** null: the runtime did not write it. */
+  readonly record: DurableRecord | null;
+}
+
+export class MemoryDisk {
+  #promised: Ballot = 0;
+  protected decidedUpTo: Slot = 0;
+  protected readonly entries: (Entry | undefined)[] = [];
+  protected unsynced: WrittenRecord[] = [];
+
+  get unsyncedCount(): number {
+    return this.unsynced.length;
+  }
+
+  write(sequence: number, record: DurableRecord | null): void {
+    this.unsynced.push({ sequence, record });
+  }
+
+  /** The first `count` records that are not durable yet become so; returns them. */
+  sync(count: number): readonly WrittenRecord[] {
+    const synced = this.unsynced.splice(0, count);
+    for (const { record } of synced) if (record !== null) this.keep(record);
+    return synced;
+  }
+
+  /** Returns the records that survived by luck. */
+  crash(random: Random): readonly WrittenRecord[] {
+    const lucky = random.chance(0.5) ? this.sync(random.integer(0, this.unsynced.length)) : [];
+    this.unsynced = [];
+    return lucky;
+  }
+
+  recover(decidedUpTo = this.decidedUpTo): RecoveredState {
+    const accepted = this.entries.slice(decidedUpTo + 1).filter((entry) => entry !== undefined);
+    return { promised: this.#promised, decidedUpTo, accepted, faulty: [] };
+  }
+
+  entry(slot: Slot): Entry | undefined {
+    return this.entries[slot];
+  }
+
+  /** Consecutive decided entries from `fromSlot`. */
+  read(fromSlot: Slot, maxBytes: number): Entry[] {
+    return entriesFrom(this, { fromSlot, upTo: this.decidedUpTo, maxBytes });
+  }
+
+  protected keep(record: DurableRecord): void {
+    if (record.kind === 'promised') this.#promised = Math.max(this.#promised, record.ballot);
+    else if (record.kind === 'decided') this.decidedUpTo = Math.max(this.decidedUpTo, record.upTo);
+    else if ((this.entry(record.entry.slot)?.ballot ?? 0) <= record.entry.ballot)
+      this.entries[record.entry.slot] = record.entry;
+  }
+}
+
+/** Ends before the first entry that is missing or does not fit; one entry always fits. */
+export function entriesFrom(
+  disk: Pick<MemoryDisk, 'entry'>,
+  range: { readonly fromSlot: Slot; readonly upTo: Slot; readonly maxBytes: number },
+): Entry[] {
+  const entries: Entry[] = [];
+  let bytes = 0;
+  for (let slot = range.fromSlot; slot <= range.upTo; slot++) {
+    const entry = disk.entry(slot);
+    bytes += entry?.value.length ?? 0;
+    if (entry === undefined || (entries.length > 0 && bytes > range.maxBytes)) break;
+    entries.push(entry);
+  }
+  return entries;
+}

@@ -1,0 +1,58 @@
+/**
+ * The lease of a fault that ends the node's process, as a file beside the node's `born.json`. Only the node writes it.
+ * It is valid until its deadline or the host's next boot, and removing it heals the fault.
+ *
+ * Only the node compares the boot id. In a container, a hardened unit has a /proc of its own, with another boot id than
+ * the agent sees.
+ */
+import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import { nodeFaultSchema } from '../../shared/contract/faults/fault.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { processIdentitySchema } from './process-identity.ts';
+
+const noteSchema = z.object({
+  faultId: z.string(),
+  fault: nodeFaultSchema,
+  /** The process that received the fault. */
+  node: processIdentitySchema,
+  /** Both by `hostClockMs`. */
+  fromMs: z.number(),
+  untilMs: z.number(),
+});
+export type DowntimeNote = z.infer<typeof noteSchema>;
+
+/** The monotonic clock that all processes of a host share. */
+export function hostClockMs(): number {
+  return Number(process.hrtime.bigint() / 1_000_000n);
+}
+
+export function downtimePathOf(birthPath: string): string {
+  return join(dirname(birthPath), nodeLayout.downtime);
+}
+
+/** null: there is no valid note. An unreadable note never keeps a node down. */
+export function readDowntime(path: string): Promise<DowntimeNote | null> {
+  return readFile(path, 'utf8')
+    .then(inForce)
+    .catch(() => null);
+}
+
+export function readDowntimeSync(path: string): DowntimeNote | null {
+  try {
+    return inForce(readFileSync(path, 'utf8'));
+  } catch {
+    return null;
+  }
+}
+
+export function remainingMsOf({ untilMs }: DowntimeNote): number {
+  return Math.max(0, untilMs - hostClockMs());
+}
+
+function inForce(text: string): DowntimeNote | null {
+  const note = noteSchema.parse(JSON.parse(text));
+  return note.fromMs <= hostClockMs() && remainingMsOf(note) > 0 ? note : null;
+}

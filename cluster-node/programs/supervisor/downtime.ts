@@ -1,0 +1,104 @@
+/**
+ * The node's side of faults that end its process. The node records the deadline and exits. Its supervisor or systemd
+ * starts a new process as usual, and that one waits for the deadline before it opens a port or its data. So the fault
+ * ends without anybody having to start the node.
+ */
+import { rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { AdminCallError } from '../../server/api/admin.ts';
+import { faultName, type NodeLease } from '../../shared/contract/faults/fault.ts';
+import type { DowntimePort } from '../../server/admin/effects.ts';
+import { askSupervisor } from './control.ts';
+import { type DowntimeNote, hostClockMs, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
+import { currentBootId, identify } from './process-identity.ts';
+import { replaceJson } from './run-records.ts';
+
+const LOOK_EVERY_MS = 50;
+const SUPERVISOR_TIMEOUT_MS = 15_000;
+/** A crash loop spares the node for this long before its deadline, because systemd takes a second to start it again. */
+const LAST_CRASH_MS = 1000;
+
+interface DowntimeOptions {
+  readonly notePath: string;
+  /** null: systemd runs the node. */
+  readonly supervisorSocket: string | null;
+  readonly logger: Logger;
+}
+
+export class Downtime implements DowntimePort {
+  readonly #options: DowntimeOptions;
+
+  constructor(options: DowntimeOptions) {
+    this.#options = options;
+  }
+
+  arm({ faultId, fault, ttlMs }: NodeLease): void {
+    const held = this.#note();
+    if (held) {
+      const message = `the node holds fault ${held.faultId} (${faultName(held.fault.kind)}) already`;
+      throw new AdminCallError({ kind: 'refused', message, nextStep: 'heal that fault first' });
+    }
+    replaceJson(this.#options.notePath, {
+      faultId,
+      fault,
+      node: identify(process.pid),
+      fromMs: hostClockMs(),
+      untilMs: hostClockMs() + ttlMs,
+    });
+  }
+
+  endProcess(signal: 'SIGTERM' | 'SIGKILL'): void {
+    const { supervisorSocket, logger } = this.#options;
+    // Send the answer to the injection first.
+    setImmediate(() => {
+      if (supervisorSocket === null) return void process.kill(process.pid, signal);
+      // A supervisor does not back off after its own signal. If it is gone, the node lives on.
+      askSupervisor(supervisorSocket, signal === 'SIGKILL' ? 'kill' : 'restart', SUPERVISOR_TIMEOUT_MS).catch(
+        (err: unknown) => {
+          logger.warn({ err }, 'the fault is given up: the supervisor did not end this process');
+          this.#removeNote();
+        },
+      );
+    });
+  }
+
+  /** Resolves when no fault keeps the node from starting. */
+  async waitOut(onProgress: (doing: string) => void): Promise<void> {
+    const note = this.#note();
+    if (note === null || note.fault.kind === 'crashLoop') return;
+    const { logger } = this.#options;
+    const doing = `fault ${note.faultId} (${faultName(note.fault.kind)}) keeps it down`;
+    onProgress(doing);
+    logger.warn({ remainingMs: Math.round(remainingMsOf(note)) }, doing);
+    while (this.#note()) await sleep(LOOK_EVERY_MS);
+    logger.info(`fault ${note.faultId} ended: ${remainingMsOf(note) > 0 ? 'healed' : 'expired'}`);
+  }
+
+  /** Continues a crash loop, if there is one. Call this once the node has started. */
+  async crashWhenDue(): Promise<void> {
+    const note = this.#note();
+    if (note?.fault.kind !== 'crashLoop') return;
+    const dueMs = performance.now() + note.fault.upMs;
+    while (this.#note()?.faultId === note.faultId) {
+      if (performance.now() >= dueMs && remainingMsOf(note) > LAST_CRASH_MS) return this.endProcess('SIGKILL');
+      await sleep(LOOK_EVERY_MS);
+    }
+  }
+
+  /** Returns the note, and removes it if it is no longer valid. */
+  #note(): DowntimeNote | null {
+    const note = readDowntimeSync(this.#options.notePath);
+    if (note?.node.bootId === currentBootId()) return note;
+    this.#removeNote();
+    return null;
+  }
+
+  #removeNote(): void {
+    try {
+      rmSync(this.#options.notePath, { force: true });
+    } catch (err) {
+      this.#options.logger.warn({ err }, 'the note of a fault cannot be removed');
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * A pause's note in the node's run folder. The pause's holder may be killed, and a stopped node cannot resume itself,
+ * so the note tells its supervisor to resume it. Without a note, somebody else has stopped the node (a debugger, say),
+ * and it stays stopped.
+ */
+import { readFileSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { uptime } from 'node:os';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { hasExited, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
+import { replaceJson } from './run-records.ts';
+
+/** A healthy holder resumes the node well within this time after the deadline. */
+const LATE_MS = 500;
+
+const heldPauseSchema = z.object({
+  faultId: z.string(),
+  node: processIdentitySchema,
+  /** On the host's boot clock, which no change of the date moves. */
+  untilUptimeMs: z.number(),
+  /** The process that ends the pause. */
+  holder: processIdentitySchema,
+});
+export type HeldPause = Readonly<z.infer<typeof heldPauseSchema>>;
+
+export function uptimeMs(): number {
+  return uptime() * 1000;
+}
+
+function notePath(nodeDir: string): string {
+  return join(nodeDir, nodeLayout.pause);
+}
+
+/** Must be written before the node is stopped. */
+export function writePauseNote(nodeDir: string, pause: HeldPause): void {
+  replaceJson(notePath(nodeDir), pause);
+}
+
+/** Leaves the note of another pause, which may have begun meanwhile. */
+export function removePauseNote(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
+  const path = notePath(nodeDir);
+  try {
+    const noted = parseNote(readFileSync(path, 'utf8'))?.holder;
+    if (noted?.pid === holder.pid && noted.startTime === holder.startTime) rmSync(path, { force: true });
+  } catch {
+    // There is no note, or the disk failed. A leftover note whose processes have ended is harmless.
+  }
+}
+
+function parseNote(text: string): HeldPause | null {
+  try {
+    return heldPauseSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Resumes the node if Synod paused it and the holder is gone or has missed the deadline. Returns the pause that it
+ * ended; null: there was none.
+ */
+export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | null> {
+  const pause = parseNote(await readFile(notePath(nodeDir), 'utf8').catch(() => ''));
+  if (pause === null) return null;
+  if (!hasExited(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
+  const wasStopped = isStopped(pause.node) && signalProcess(pause.node, 'SIGCONT');
+  removePauseNote(nodeDir, pause);
+  return wasStopped ? pause : null;
+}

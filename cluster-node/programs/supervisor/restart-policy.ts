@@ -1,0 +1,85 @@
+/**
+ * Decides when to restart a node that exited by itself. The first restart is immediate, because after a crash every
+ * millisecond counts; then the delays double. The supervisor never gives up, because external causes (no memory, no
+ * disk space, a port in use) are temporary and a cluster must heal by itself. Only a node whose exit code says that a
+ * restart cannot help is left down.
+ */
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { exitReasonOf, nodeExitCodes, restartIsFutile } from '../../shared/contract/common/exit-codes.ts';
+
+export interface RestartPolicy {
+  /** A run shorter than this counts as a fast exit. */
+  readonly fastExitMs: number;
+  /** After this many consecutive fast exits the node counts as failing, not as recovering from a crash. */
+  readonly failingFrom: number;
+  readonly firstPauseMs: number;
+  readonly longestPauseMs: number;
+  /** Exit codes with which a node says that starting it again cannot help. */
+  readonly fatalExitCodes: ReadonlySet<number>;
+}
+
+export const defaultRestartPolicy: RestartPolicy = {
+  fastExitMs: 10_000,
+  failingFrom: 6,
+  firstPauseMs: 200,
+  longestPauseMs: 30_000,
+  fatalExitCodes: restartIsFutile,
+};
+
+export interface NodeExit {
+  readonly code: number | null;
+  readonly signal: string | null;
+  /** The kernel has counted a kill for lack of memory at that moment. */
+  readonly isOutOfMemory?: boolean;
+  readonly livedMs: number;
+  /** The operator asked for this exit: it says nothing about the node's health. */
+  readonly onRequest: boolean;
+}
+
+export type RestartDecision =
+  | {
+      readonly kind: 'restart';
+      readonly afterMs: number;
+      readonly fastExits: number;
+      readonly isFailing: boolean;
+      readonly why: string;
+    }
+  | { readonly kind: 'giveUp'; readonly why: string };
+
+/** Follows the description of an exit after which the node is left down. */
+export function whyLeftDown(code: number): string {
+  return code === nodeExitCodes.invariantViolated
+    ? ' and stays down until an operator starts it'
+    : ', with which it says that starting it again cannot help';
+}
+
+/** `fastExits` is how many consecutive runs before this one were fast exits. */
+export function decideRestart(policy: RestartPolicy, fastExits: number, exit: NodeExit): RestartDecision {
+  const why = describeExit(exit);
+  if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
+  if (exit.code !== null && policy.fatalExitCodes.has(exit.code))
+    return { kind: 'giveUp', why: why + whyLeftDown(exit.code) };
+  if (exit.livedMs >= policy.fastExitMs) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
+  return restartAfterFastExit(policy, fastExits + 1, why);
+}
+
+/** `inARow` counts this one too; `why` says how it ended or why it could not be started. */
+export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why: string): RestartDecision {
+  const afterMs = inARow === 1 ? 0 : Math.min(policy.firstPauseMs * 2 ** (inARow - 2), policy.longestPauseMs);
+  const isFailing = inARow >= policy.failingFrom;
+  const within = `within ${formatDuration(policy.fastExitMs)} of its start`;
+  const failing = `; it has failed ${within} ${inARow} times in a row and is started again in ${formatDuration(afterMs)}`;
+  return { kind: 'restart', afterMs, fastExits: inARow, isFailing, why: isFailing ? why + failing : why };
+}
+
+export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): string {
+  if (exit.isOutOfMemory) return 'the node died when the kernel killed a process for lack of memory';
+  if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
+  if (exit.code === null) return 'the node ended in an unknown way';
+  // The exit code's name says what is wrong even if a full disk lost the log.
+  const name = exitReasonOf(exit);
+  return `the node exited with code ${exit.code}${name === 'unknown' ? '' : ` (${name})`}`;
+}
+
+/** A start that has lasted longer than this is not just the next failure. */
+export const NEXT_TRY_MS = 6_000;

@@ -1,0 +1,67 @@
+/**
+ * Files in a node's run folder that record which processes belong to it, so that they are found again after a crash.
+ */
+import { mkdirSync, rmSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { replaceFileSync } from '../../storage/files.ts';
+import { nodeArguments } from './launch.ts';
+import { identify, isAlive, type ProcessIdentity, processIdentitySchema } from './process-identity.ts';
+
+export type RecordName = 'supervisor' | 'node';
+
+function recordPath(nodeDir: string, name: RecordName): string {
+  return join(nodeDir, name === 'supervisor' ? nodeLayout.supervisorPid : nodeLayout.nodePid);
+}
+
+export function writeRecord(nodeDir: string, name: RecordName, identity: ProcessIdentity): void {
+  replaceJson(recordPath(nodeDir, name), identity);
+}
+
+/** Replaces the file atomically, so that no reader finds half of it. */
+export function replaceJson(path: string, value: unknown): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  replaceFileSync(path, JSON.stringify(value));
+}
+
+export function removeRecord(nodeDir: string, name: RecordName): void {
+  rmSync(recordPath(nodeDir, name), { force: true });
+}
+
+/** null if there is no record or it cannot be parsed. */
+export async function readRecord(nodeDir: string, name: RecordName): Promise<ProcessIdentity | null> {
+  try {
+    return processIdentitySchema.parse(JSON.parse(await readFile(recordPath(nodeDir, name), 'utf8')));
+  } catch {
+    return null;
+  }
+}
+
+/** The recorded process if it lives: cheap enough for every sample. */
+export async function findRecorded(nodeDir: string, name: RecordName): Promise<ProcessIdentity | null> {
+  const recorded = await readRecord(nodeDir, name);
+  return recorded && isAlive(recorded) ? recorded : null;
+}
+
+/**
+ * The live node process of this folder, whoever started it. The record is missing when a supervisor was killed between
+ * starting the node and writing it down: then the process table is searched for the node's command line.
+ */
+export async function findNode(nodeDir: string): Promise<ProcessIdentity | null> {
+  return (await findRecorded(nodeDir, 'node')) ?? (await searchProcessTable(nodeDir));
+}
+
+async function searchProcessTable(nodeDir: string): Promise<ProcessIdentity | null> {
+  if (process.platform !== 'linux') return null;
+  const wanted = `\0${nodeArguments(nodeDir).join('\0')}\0`;
+  for (const entry of await readdir('/proc')) {
+    if (!/^\d+$/.test(entry)) continue;
+    try {
+      if ((await readFile(`/proc/${entry}/cmdline`, 'utf8')).endsWith(wanted)) return identify(Number(entry));
+    } catch {
+      // It ended while we were looking, or it is another user's: not ours either way.
+    }
+  }
+  return null;
+}

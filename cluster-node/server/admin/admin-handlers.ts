@@ -1,0 +1,96 @@
+/** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
+import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
+import type { NodePort } from '../api/port.ts';
+import type { AlertTest } from '../../shared/contract/services/alerts.ts';
+import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
+import type { TurnResult, TurnWish } from '../../shared/contract/services/maintenance.ts';
+import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
+import type { NodeFaults } from './node-faults.ts';
+import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import { type AcceptorSources, frontiersOf, heldValueOf } from './acceptor-view.ts';
+import type { ServingWatch } from '../clients/serving-watch.ts';
+import type { Handover } from '../members/handover.ts';
+import type { LeaderPlacement } from '../members/leader-placement.ts';
+import type { EventLog } from '../events/event-log.ts';
+import type { LoadedConfig } from '../birth/load-config.ts';
+import type { Reconfiguring } from '../members/reconfiguring.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
+import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+
+export interface AdminParts extends AcceptorSources {
+  readonly loaded: Pick<LoadedConfig, 'config'>;
+  readonly boot: number;
+  readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTest[]> };
+  readonly turns: {
+    take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
+    release(nodeId: string, isForced: boolean, turnId?: string): Promise<TurnResult>;
+  };
+  readonly host: Pick<HostWatch, 'acceptDrives'>;
+  readonly eventLog: EventLog;
+  readonly faults: NodeFaults;
+  readonly handover: Handover;
+  readonly placement: Pick<LeaderPlacement, 'choose' | 'hold'>;
+  readonly reconfiguring: Reconfiguring;
+  readonly meters: NodeMeters;
+  readonly glance: () => NodeGlance;
+  readonly port: Pick<NodePort, 'meter' | 'machine'>;
+  readonly serving: Pick<ServingWatch, 'unwatchBroken'>;
+  /** null: the cluster takes none. */
+  readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
+}
+
+export function adminHandlers(parts: AdminParts): AdminHandlers {
+  const { boot, eventLog, faults, handover, membership, reconfiguring } = parts;
+  return {
+    sample: () => ({ ...parts.glance(), ...parts.meters.takePercentiles() }),
+    glance: () => parts.glance(),
+    traffic: () => parts.port.meter.traffic(Date.now()),
+    prefixSizes: () => prefixSizes(parts.port.machine),
+    events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
+    transferLeadership: ({ target, timeoutMs, isPassing }) => {
+      const member = membership.members.find(({ memberSlot }) => memberSlot === target);
+      if (member === undefined) {
+        const message = `there is no member ${target} in ${parts.loaded.config.clusterName}`;
+        throw new AdminCallError({ kind: 'notFound', message });
+      }
+      if (!isPassing) parts.placement.choose(target);
+      return handover.to(target, timeoutMs);
+    },
+    holdLeader: ({ ms }) => {
+      parts.placement.hold(ms);
+      return {};
+    },
+    configuration: () => ({ configuration: membership.configuration }),
+    reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
+    unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
+    testAlerts: async ({ receiver, testId }) => ({ results: await parts.alerts.test(receiver, testId) }),
+    testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
+    takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
+    releaseTurn: ({ forNodeId, isForced, turnId }) => parts.turns.release(forNodeId, isForced, turnId),
+    acceptDrives: ({ seen }) => parts.host.acceptDrives(seen),
+    injectFault: (lease) => {
+      const active = faults.inject(lease);
+      const what = describeFault(lease.fault, (member) => membership.nameOf(member));
+      const text = `fault ${lease.faultId} for ${lease.ttlMs} ms: ${what}`;
+      eventLog.record({ kind: 'faultInjected', faultId: lease.faultId, text });
+      return active;
+    },
+    healFault: ({ faultId }) => ({ healed: faults.heal(faultId) }),
+    listFaults: () => ({ faults: faults.list() }),
+    heldSlots: async ({ fromSlot, count }) => {
+      // Read before the slots, so that every slot called decided is among them, unless this disk lags behind.
+      const frontiers = frontiersOf(parts);
+      const first = fromSlot ?? Math.max(1, frontiers.acceptedUpTo - count + 1);
+      const slots = await parts.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });
+      // Read after the slots: slots that were trimmed meanwhile must not look like holes.
+      return { frontiers: { ...frontiers, firstSlot: parts.storage.firstSlot }, slots };
+    },
+    heldValue: async ({ slot }) => heldValueOf(await parts.storage.held.entry(slot)),
+  };
+}
+
+function describeFault(fault: NodeFault, nameOf: (member: number) => string): string {
+  if (!('links' in fault)) return faultName(fault.kind);
+  const links = fault.links.map(({ from, to }) => `${nameOf(from)}→${nameOf(to)}`).join(' ');
+  return `${fault.kind === 'partition' ? 'messages vanish on' : faultName(fault.kind)} ${links}`;
+}

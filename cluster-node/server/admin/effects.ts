@@ -1,0 +1,98 @@
+/**
+ * What each kind of fault does inside the node. An effect begins when it is called, and returns the function that
+ * undoes it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { FaultOf, NodeFault, NodeLease } from '../../shared/contract/faults/fault.ts';
+import type { ClientFilter } from '../net/client-filter.ts';
+import type { LinkFilter } from '../peer/link-filter.ts';
+import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
+import { starveCpu } from './starve-cpu.ts';
+
+/** Holds the faults that outlast this process. */
+export interface DowntimePort {
+  /** Makes the following processes of this node keep the lease. Throws if it cannot. */
+  arm(lease: NodeLease): void;
+  /** Ends this process soon, so that another one is started at once. */
+  endProcess(signal: 'SIGTERM' | 'SIGKILL'): void;
+}
+
+export interface FaultTargets {
+  readonly filter: LinkFilter;
+  readonly clients: Pick<ClientFilter, 'add'>;
+  readonly gate: DiskGate;
+  readonly downtime: DowntimePort;
+  /** From 0 up to 1. */
+  readonly random: () => number;
+}
+
+/** An effect's view of its lease. */
+interface Grip extends FaultTargets {
+  readonly faultId: string;
+  readonly ended: AbortSignal;
+  readonly remainingMs: () => number;
+  /** Notes that the fault has an effect now. False: the deadline has passed, though its timer may be late. */
+  readonly bites: () => boolean;
+  /** As `bites`, and counts a dropped message. */
+  readonly drops: () => boolean;
+}
+
+/** Returns null if it has passed the lease on to the downtime. */
+type Effect<F> = (fault: F, grip: Grip) => (() => void) | null;
+
+const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
+  partition: ({ links }, { filter, drops }) => filter.add({ links, dropsSent: drops, dropsReceived: drops }),
+  lossyLinks: ({ links, lossRatio }, { filter, random, drops }) =>
+    filter.add({ links, dropsSent: () => random() < lossRatio && drops() }),
+  slowLinks: (fault, grip) => grip.filter.add({ links: fault.links, delayMs: () => drawDelay(fault, grip) }),
+  cutClients: ({ networks }, { clients, bites }) => clients.add({ networks, holdMs: () => (bites() ? Infinity : 0) }),
+  resetClients: ({ networks }, { clients, bites }) =>
+    clients.add({ networks, holdMs: () => (bites() ? Infinity : 0), resets: bites }),
+  slowClients: (fault, grip) =>
+    grip.clients.add({ networks: fault.networks, holdMs: (way) => (way === 'out' ? drawDelay(fault, grip) : 0) }),
+  slowDisk: ({ delayMs }, grip) => delayWrites(grip, delayMs),
+  stalledDisk: (_, grip) => delayWrites(grip, grip.remainingMs()),
+  fullDisk: (_, { gate, bites, faultId }) =>
+    gate.add(async () => {
+      if (bites()) throw new InjectedDiskError('ENOSPC', faultId);
+    }),
+  failingDisk: failWrites,
+  starvedCpu: ({ cpuRatio }, { bites }) => starveCpu(cpuRatio, bites),
+  stop: endingWith('SIGTERM'),
+  kill: endingWith('SIGKILL'),
+  crashLoop: endingWith('SIGKILL'),
+  powerCut: endingWith('SIGKILL'),
+};
+
+export const beginEffect: Effect<NodeFault> = (fault, grip) => (effects[fault.kind] as Effect<NodeFault>)(fault, grip);
+
+function drawDelay({ delayMs, jitterMs }: FaultOf<'slowLinks' | 'slowClients'>, { bites, random }: Grip): number {
+  return bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0;
+}
+
+/** The end of the lease releases a write that waits. */
+function delayWrites({ gate, bites, ended }: Grip, delayMs: number): () => void {
+  return gate.add(async () => {
+    if (bites()) await sleep(delayMs, undefined, { signal: ended }).catch(() => undefined);
+  });
+}
+
+function failWrites(fault: NodeFault, { gate, bites, downtime, faultId, remainingMs }: Grip): () => void {
+  return gate.add(async () => {
+    if (!bites()) return;
+    try {
+      downtime.arm({ faultId, fault, ttlMs: remainingMs() });
+    } catch {
+      // The write fails all the same, and the fault ends early with this process.
+    }
+    throw new InjectedDiskError('EIO', faultId);
+  });
+}
+
+function endingWith(signal: 'SIGTERM' | 'SIGKILL'): Effect<NodeFault> {
+  return (fault, { downtime, faultId, remainingMs }) => {
+    downtime.arm({ faultId, fault, ttlMs: remainingMs() });
+    downtime.endProcess(signal);
+    return null;
+  };
+}

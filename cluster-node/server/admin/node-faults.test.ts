@@ -1,0 +1,150 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { NodeLease, Link } from '../../shared/contract/faults/fault.ts';
+import { LinkFilter } from '../peer/link-filter.ts';
+import { DiskGate } from '../../storage/disk-gate.ts';
+import { NodeFaults } from './node-faults.ts';
+
+let nowMs = 0;
+let ended: string[] = [];
+let filter: LinkFilter;
+let gate: DiskGate;
+let faults: NodeFaults;
+let draws: number[] = [];
+const downtime = { arm: vi.fn(), endProcess: vi.fn() };
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  nowMs = 1000;
+  ended = [];
+  filter = new LinkFilter(1);
+  gate = new DiskGate();
+  faults = new NodeFaults({
+    filter,
+    clients: { add: vi.fn() },
+    gate,
+    downtime,
+    random: () => draws.shift() ?? 0.5,
+    nowMs: () => nowMs,
+    onEnd: (id, reason) => ended.push(`${id} ${reason}`),
+  });
+});
+afterEach(() => {
+  faults.close();
+  vi.useRealTimers();
+});
+
+function pass(ms: number): void {
+  nowMs += ms;
+  vi.advanceTimersByTime(ms);
+}
+
+const cut = (faultId: string, ttlMs: number, ...links: [number, number][]): NodeLease => ({
+  faultId,
+  fault: { kind: 'partition', links: links.map(([from, to]): Link => ({ from, to })) },
+  ttlMs,
+});
+
+test('only the named links are cut, in the named direction', () => {
+  faults.inject(cut('f-00000001', 1000, [1, 2], [3, 1], [2, 3]));
+  expect([filter.dropsTo(2), filter.dropsTo(3)]).toEqual([true, false]);
+  expect([filter.dropsFrom(3), filter.dropsFrom(2)]).toEqual([true, false]);
+  expect(faults.list()).toMatchObject([{ faultId: 'f-00000001', droppedMessages: 2, remainingMs: 1000 }]);
+});
+
+test('a lease ends by itself', () => {
+  faults.inject(cut('f-00000001', 1000, [1, 2]));
+  pass(999);
+  expect(filter.dropsTo(2)).toBe(true);
+  pass(1);
+  expect(filter.dropsTo(2)).toBe(false);
+  expect(ended).toEqual(['f-00000001 expired']);
+  expect(faults.list()).toEqual([]);
+});
+
+test('a lease is over at its deadline even when its timer is late', () => {
+  faults.inject(cut('f-00000001', 1000, [1, 2]));
+  nowMs += 1000;
+  expect(filter.dropsTo(2)).toBe(false);
+});
+
+test('the same id renews the lease, replaces its links and keeps its count', () => {
+  faults.inject(cut('f-00000001', 1000, [1, 2]));
+  filter.dropsTo(2);
+  pass(900);
+  expect(faults.inject(cut('f-00000001', 1000, [1, 3]))).toMatchObject({ droppedMessages: 1, remainingMs: 1000 });
+  pass(900);
+  expect([filter.dropsTo(2), filter.dropsTo(3)]).toEqual([false, true]);
+  expect(ended).toEqual([]);
+});
+
+test('faults overlay: a link is cut until the last of them ends', () => {
+  faults.inject(cut('f-00000001', 500, [1, 2]));
+  faults.inject(cut('f-00000002', 1000, [1, 2], [1, 2]));
+  expect(filter.dropsTo(2)).toBe(true);
+  expect(faults.list().map((fault) => fault.droppedMessages)).toEqual([1, 1]);
+  pass(500);
+  expect(filter.dropsTo(2)).toBe(true);
+  expect(faults.heal('f-00000002')).toBe(true);
+  expect(faults.heal('f-00000002')).toBe(false);
+  expect(filter.dropsTo(2)).toBe(false);
+  expect(ended).toEqual(['f-00000001 expired', 'f-00000002 healed']);
+});
+
+const faultId = 'f-00000001';
+const links = [
+  { from: 1, to: 2 },
+  { from: 2, to: 1 },
+];
+const inject = (fault: NodeLease['fault']) => faults.inject({ faultId, fault, ttlMs: 60_000 });
+
+test('only the sender loses messages on a lossy link, so that the share is not applied twice', () => {
+  inject({ kind: 'lossyLinks', links, lossRatio: 0.3 });
+  draws = [0.29, 0.3, 0];
+  expect([filter.dropsTo(2), filter.dropsTo(2), filter.dropsFrom(2)]).toEqual([true, false, false]);
+  expect(faults.list()).toMatchObject([{ droppedMessages: 1, hasBitten: true }]);
+});
+
+test('a slow link keeps the order in spite of jitter, and healing sends what waits', () => {
+  inject({ kind: 'slowLinks', links, delayMs: 100, jitterMs: 50 });
+  const sent: string[] = [];
+  const send = (name: string) => filter.delay(2, 10, () => sent.push(name));
+  draws = [1, 0];
+  send('150 ms');
+  send('50 ms');
+  pass(149);
+  expect(sent).toEqual([]);
+  send('last');
+  pass(1);
+  expect(sent).toEqual(['150 ms', '50 ms']);
+  expect([filter.delaysTo(2), filter.delaysTo(3)]).toEqual([true, false]);
+  faults.heal(faultId);
+  expect([sent.at(-1), filter.delaysTo(2)]).toEqual(['last', false]);
+});
+
+test('a slow link holds a limited number of bytes', () => {
+  inject({ kind: 'slowLinks', links, delayMs: 100, jitterMs: 0 });
+  const send = vi.fn();
+  for (let count = 0; count < 100; count++) filter.delay(2, 2 ** 20, send);
+  pass(100);
+  expect(send).toHaveBeenCalledTimes(32);
+});
+
+test('healing a stalled disk releases the write that waits', async () => {
+  inject({ kind: 'stalledDisk' });
+  const written = vi.fn();
+  const writing = gate.pass().then(written);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(written).not.toHaveBeenCalled();
+  faults.heal(faultId);
+  await writing;
+  expect(gate.isOpen).toBe(true);
+});
+
+test('the process lives on if the deadline cannot be noted', () => {
+  downtime.arm.mockImplementationOnce(() => {
+    throw new Error('no space');
+  });
+  expect(() => inject({ kind: 'kill' })).toThrow('no space');
+  expect(downtime.endProcess).not.toHaveBeenCalled();
+  expect(faults.list()).toEqual([]);
+});

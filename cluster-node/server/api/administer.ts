@@ -1,0 +1,30 @@
+/** Proposes an administrator's change. The first one waits for the end of an upgrade: older nodes cannot execute it. */
+import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import { type AdminChange, adminChangeSchema } from '../../kv/admin/admin-change.ts';
+import { AdminState } from '../../kv/admin/admin-state.ts';
+import { rootOnly } from '../../kv/admin/rights.ts';
+import { authErrors, etcdErrors } from '../../kv/errors.ts';
+import { explain, fail } from './calls.ts';
+import type { Call } from './grpc-server.ts';
+import type { NodePort } from './port.ts';
+import { refuseWhileUpgrading } from './upgrading.ts';
+
+/** Resolves with false if nothing had to change. Rejects with GrpcError. */
+export async function administer(port: NodePort, change: AdminChange, { caller, timeoutMs }: Call): Promise<boolean> {
+  // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
+  if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
+  if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
+  await port.readBarrier(timeoutMs, caller).catch(explain);
+  caller.require(rootOnly);
+  if (!port.machine.admin.isUsed) {
+    // A request that changes nothing stays out of the log, so that the cluster keeps its older formats.
+    const outcome = new AdminState(port.machine.leases).change(change);
+    if (outcome !== true) return outcome && fail(outcome);
+    refuseWhileUpgrading(port, 'administration');
+  }
+  const by = { user: caller.user(), isPatient: caller.isPatient };
+  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(explain);
+  if (result.kind === 'error') fail(result.error);
+  if (result.kind !== 'admin') throw new Error(`${change.verb} was answered with the result of a ${result.kind}`);
+  return result.response.hasChanged;
+}

@@ -1,0 +1,60 @@
+/**
+ * etcdserverpb.Maintenance/Alarm. An alarm that a client activates is replicated and stays until a client deactivates it. A node's own
+ * alarm ends with its cause and cannot be deactivated.
+ */
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { grpcCode } from '../../kv/errors.ts';
+import { administer } from './administer.ts';
+import { fail, Headers, unary } from './calls.ts';
+import type { Call, UnaryMethod } from './grpc-server.ts';
+import { memberIdOf } from './identity.ts';
+import type { NodePort } from './port.ts';
+
+const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
+const { NONE, NOSPACE, CORRUPT } = pb.AlarmType;
+/** Alarms matter most when there is no quorum, so a list waits only briefly for the newest state. */
+const CATCH_UP_MS = 1000;
+
+export function alarmMethods(port: NodePort): [string, UnaryMethod][] {
+  const headers = new Headers(port);
+  const method = unary({ request: pb.AlarmRequest, response: pb.AlarmResponse }, async (request, call) => {
+    const alarms = await (request.action === GET ? list(port, request, call) : change(port, request, call));
+    return { header: headers.now(), alarms };
+  });
+  return [['/etcdserverpb.Maintenance/Alarm', method]];
+}
+
+async function list(port: NodePort, { memberID, alarm }: pb.AlarmRequest, call: Call): Promise<pb.AlarmMember[]> {
+  await port.readBarrier(Math.min(CATCH_UP_MS, call.timeoutMs / 2)).catch(() => undefined);
+  return alarmsOf(port).filter(
+    (one) => (memberID === 0n || memberID === one.memberID) && (alarm === NONE || alarm === one.alarm),
+  );
+}
+
+async function change(
+  port: NodePort,
+  { action, memberID, alarm }: pb.AlarmRequest,
+  call: Call,
+): Promise<pb.AlarmMember[]> {
+  if (alarm === NONE) return [];
+  if ((action !== ACTIVATE && action !== DEACTIVATE) || (alarm !== NOSPACE && alarm !== CORRUPT))
+    fail({ code: grpcCode.invalidArgument, message: 'unknown alarm or action' });
+  const verb = action === ACTIVATE ? 'alarm activate' : 'alarm disarm';
+  const hasChanged = await administer(port, { verb, alarm: { memberId: String(memberID), type: alarm } }, call);
+  return hasChanged || action === ACTIVATE ? [{ memberID, alarm }] : [];
+}
+
+/** The nodes' own alarms and the activated ones, each once. */
+export function alarmsOf(port: NodePort): pb.AlarmMember[] {
+  const own = port.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
+    [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
+      memberID: memberIdOf(nodeId),
+      alarm,
+    })),
+  );
+  const activated = port.machine.admin.alarms.map(({ memberId, type }) => ({
+    memberID: BigInt(memberId),
+    alarm: type,
+  }));
+  return [...new Map([...own, ...activated].map((one) => [`${one.memberID} ${one.alarm}`, one])).values()];
+}

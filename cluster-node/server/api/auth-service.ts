@@ -1,0 +1,143 @@
+/**
+ * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
+ * log.
+ */
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import type { AuthChange } from '../../kv/admin/admin-change.ts';
+import type { AuthStore } from '../../kv/admin/auth-store.ts';
+import { etcdPermission, permissionOf } from '../../kv/admin/etcd-auth.ts';
+import { rootOnly, textOf } from '../../kv/admin/rights.ts';
+import { authErrors, etcdErrors } from '../../kv/errors.ts';
+import { administer } from './administer.ts';
+import type { Caller } from './caller.ts';
+import { type Decoder, explain, fail, Headers, unary } from './calls.ts';
+import type { Call, UnaryMethod } from './grpc-server.ts';
+import type { NodePort } from './port.ts';
+import type { Tokens } from './tokens.ts';
+
+/** bcrypt ignores the bytes after these. */
+const MAX_PASSWORD_BYTES = 72;
+/** Up to cost 15. Each step doubles the time for which one login holds up the others. */
+const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
+
+export function authMethods(port: NodePort, tokens: Tokens): [string, UnaryMethod][] {
+  const methods = { Authenticate: login(port, tokens), ...changes(port), ...queries(port) };
+  return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Auth/${name}`, method]);
+}
+
+function login(port: NodePort, tokens: Tokens): UnaryMethod {
+  const headers = new Headers(port);
+  const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
+  return unary(codecs, async ({ name, password }, { timeoutMs, caller }) => {
+    await port.readBarrier(timeoutMs, caller).catch(explain);
+    const { auth } = port.machine.admin;
+    if (!auth.isEnabled) fail(etcdErrors.authNotEnabled);
+    const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
+    if (hash === null) fail(authErrors.noPasswordUser);
+    if (hash === undefined || !(await port.passwords.matches(password, hash).catch(explain))) fail(authErrors.failed);
+    const token = await tokens.issue(name, hash).catch(explain);
+    return { header: headers.now(), token };
+  });
+}
+
+function changes(port: NodePort): Record<string, UnaryMethod> {
+  const headers = new Headers(port);
+  // The answers to all changes are the same message under different names: a header.
+  const change = <Request>(
+    request: Decoder<Request>,
+    changeOf: (request: Request, call: Call) => AuthChange | Promise<AuthChange>,
+  ) =>
+    unary({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
+      await administer(port, await changeOf(asked, call), call);
+      return { header: headers.now() };
+    });
+  return {
+    AuthEnable: change(pb.AuthEnableRequest, () => ({ verb: 'auth enable' })),
+    AuthDisable: change(pb.AuthDisableRequest, () => ({ verb: 'auth disable' })),
+    UserAdd: change(pb.AuthUserAddRequest, async (request, call) => {
+      const passwordHash = request.options?.noPassword ? null : await hashOf(port, request, call);
+      return { verb: 'user add', user: request.name, passwordHash };
+    }),
+    UserChangePassword: change(pb.AuthUserChangePasswordRequest, async (request, call) => {
+      const passwordHash = request.password || request.hashedPassword ? await hashOf(port, request, call) : '';
+      return { verb: 'user passwd', user: request.name, passwordHash };
+    }),
+    UserDelete: change(pb.AuthUserDeleteRequest, ({ name }) => ({ verb: 'user delete', user: name })),
+    UserGrantRole: change(pb.AuthUserGrantRoleRequest, ({ user, role }) => ({ verb: 'user grant-role', user, role })),
+    UserRevokeRole: change(pb.AuthUserRevokeRoleRequest, ({ name, role }) => ({
+      verb: 'user revoke-role',
+      user: name,
+      role,
+    })),
+    RoleAdd: change(pb.AuthRoleAddRequest, ({ name }) => ({ verb: 'role add', role: name })),
+    RoleDelete: change(pb.AuthRoleDeleteRequest, ({ role }) => ({ verb: 'role delete', role })),
+    RoleGrantPermission: change(pb.AuthRoleGrantPermissionRequest, ({ name, perm }) => {
+      const permission = permissionOf(perm ?? fail(authErrors.permissionNotGiven));
+      return { verb: 'role grant-permission', role: name, permission };
+    }),
+    RoleRevokePermission: change(pb.AuthRoleRevokePermissionRequest, (request) => ({
+      verb: 'role revoke-permission',
+      role: request.role,
+      ...textOf(request),
+    })),
+  };
+}
+
+async function hashOf(
+  port: NodePort,
+  { password, hashedPassword }: pb.AuthUserChangePasswordRequest,
+  call: Call,
+): Promise<string> {
+  // Hashing is expensive, so a caller who would be refused is refused first.
+  await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+  call.caller.require(rootOnly);
+  if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) fail(authErrors.passwordTooLong);
+  if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(explain);
+  const hash = Buffer.from(hashedPassword, 'base64').toString();
+  return BCRYPT_HASH.test(hash) ? hash : fail(authErrors.notAHash);
+}
+
+function queries(port: NodePort): Record<string, UnaryMethod> {
+  const headers = new Headers(port);
+  const query =
+    <Request, Fields>(answer: (auth: AuthStore, caller: Caller, request: Request) => Fields) =>
+    async (request: Request, { caller, timeoutMs }: Call) => {
+      await port.readBarrier(timeoutMs, caller).catch(explain);
+      return { header: headers.now(), ...answer(port.machine.admin.auth, caller, request) };
+    };
+  return {
+    AuthStatus: unary({ request: pb.AuthStatusRequest, response: pb.AuthStatusResponse }, query(status)),
+    UserList: unary({ request: pb.AuthUserListRequest, response: pb.AuthUserListResponse }, query(userList)),
+    RoleList: unary({ request: pb.AuthRoleListRequest, response: pb.AuthRoleListResponse }, query(roleList)),
+    UserGet: unary({ request: pb.AuthUserGetRequest, response: pb.AuthUserGetResponse }, query(userGet)),
+    RoleGet: unary({ request: pb.AuthRoleGetRequest, response: pb.AuthRoleGetResponse }, query(roleGet)),
+  };
+}
+
+function status(auth: AuthStore, caller: Caller) {
+  caller.require(rootOnly);
+  return { enabled: auth.isEnabled, authRevision: BigInt(auth.revision) };
+}
+
+function userList(auth: AuthStore, caller: Caller) {
+  caller.require(rootOnly);
+  return { users: auth.users.sortedNames() };
+}
+
+function roleList(auth: AuthStore, caller: Caller) {
+  caller.require(rootOnly);
+  return { roles: auth.roles.sortedNames() };
+}
+
+/** Users may look at themselves. */
+function userGet(auth: AuthStore, caller: Caller, { name }: pb.AuthUserGetRequest) {
+  if (caller.user() !== name) caller.require(rootOnly);
+  return { roles: auth.users.get(name)?.roles ?? fail(authErrors.userNotFound) };
+}
+
+/** Users may look at their own roles. */
+function roleGet(auth: AuthStore, caller: Caller, { role }: pb.AuthRoleGetRequest) {
+  if (!auth.users.get(caller.user() ?? '')?.roles.includes(role)) caller.require(rootOnly);
+  return { perm: auth.roles.get(role)?.permissions.map(etcdPermission) ?? fail(authErrors.roleNotFound) };
+}

@@ -1,0 +1,154 @@
+/**
+ * The identity of a caller: the user of its token or, without a token, the user named by the common name of the
+ * client's certificate.
+ */
+import type { Socket } from 'node:net';
+import { unescape } from 'node:querystring';
+import { TLSSocket } from 'node:tls';
+import { IMPATIENT_HEADER, PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import {
+  type AuthorText,
+  authorText,
+  MOST_OPERATOR_LENGTH,
+  MOST_WHY_LENGTH,
+  OPERATOR_HEADER,
+  WHY_HEADER,
+} from '../../shared/contract/clients/stamp.ts';
+import { lastCommonName } from '../../shared/contract/cluster/trust.ts';
+import type { Need } from '../../kv/admin/rights.ts';
+import { authErrors, type EtcdError } from '../../kv/errors.ts';
+import { addressOf } from '../net/address.ts';
+import { shownBy } from '../net/current-tls.ts';
+import { GrpcError } from './grpc-frame.ts';
+import type { RequestHeaders } from './http2/header-decoder.ts';
+import { isLocal } from './local-socket.ts';
+import type { NodePort } from './port.ts';
+import { type Login, slotOf, type Tokens } from './tokens.ts';
+
+interface Connection {
+  readonly port: Pick<NodePort, 'machine'>;
+  readonly tokens: Tokens;
+  readonly commonName: () => string;
+  readonly authorOf: (user: string | null) => AuthorText;
+}
+
+/** Longer names of certificates and users are cut, so that samples and stamps stay small. */
+export const MOST_NAME_LENGTH = 64;
+
+export type CallerOf = (headers: RequestHeaders) => Caller;
+
+/** For the requests of one connection. */
+export function callersOn(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerOf {
+  const name = commonNameOf(socket);
+  // A socket that has closed no longer tells its address.
+  const address = isLocal(socket) ? '' : addressOf(socket);
+  const certificate = name.slice(0, MOST_NAME_LENGTH) || null;
+  let last: { user: string | null; author: AuthorText } | undefined;
+  const authorOf = (user: string | null) => {
+    if (last === undefined || last.user !== user)
+      last = { user, author: authorText({ address, certificate, user: user?.slice(0, MOST_NAME_LENGTH) ?? null }) };
+    return last.author;
+  };
+  const connection = { ...node, commonName: () => name, authorOf };
+  const usual = new Caller(connection, null, true);
+  return (headers) => {
+    const token = headers.get('token') ?? headers.get('authorization');
+    const isPatient = !needsLeader(headers) && !headers.has(IMPATIENT_HEADER) && !headers.has(PROBE_HEADER);
+    if (certificate === CONSOLE_USER && !token) {
+      const authorOf = () => authorText({ address, certificate, user: null, ...namedIn(headers) });
+      return new Caller({ ...connection, authorOf }, null, isPatient);
+    }
+    if (!token && isPatient) return usual;
+    // Some clients send the header twice. As in etcd, the first counts.
+    return new Caller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
+  };
+}
+
+/** What a console says of a change. */
+function namedIn(headers: RequestHeaders) {
+  const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
+  return { operator: read(OPERATOR_HEADER, MOST_OPERATOR_LENGTH), why: read(WHY_HEADER, MOST_WHY_LENGTH) };
+}
+
+/** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
+export function needsLeader(headers: RequestHeaders): boolean {
+  return headers.get('hasleader') === 'true';
+}
+
+/** Empty: the client has no certificate, or it has no common name. */
+export function commonNameOf(socket: Socket): string {
+  if (isLocal(socket)) return CONSOLE_USER;
+  return socket instanceof TLSSocket ? (lastCommonName(shownBy(socket)[0]?.subject) ?? '') : '';
+}
+
+export class Caller {
+  /** See Requester. */
+  readonly isPatient: boolean;
+  readonly #connection: Connection;
+  readonly #token: string | null;
+  /** Kept, so that the token of an open stream does not expire. */
+  #login: Login | null = null;
+
+  constructor(connection: Connection, token: string | null, isPatient: boolean) {
+    this.isPatient = isPatient;
+    this.#connection = connection;
+    this.#token = token;
+  }
+
+  /** The token comes from a node that had applied more of the log than this one has. */
+  get isAhead(): boolean {
+    return this.#token !== null && slotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+  }
+
+  /**
+   * The user in whose name changes are proposed; empty: nobody. Authentication may be enabled before a change is decided, so the name is
+   * left out only in a cluster that has never had users. Throws GrpcError for an invalid token.
+   */
+  user(): string | undefined {
+    if (!this.#connection.port.machine.admin.isUsed) return undefined;
+    return this.#name() ?? refuse(authErrors.invalidToken);
+  }
+
+  /** For the stamp of a change. */
+  author(): AuthorText {
+    return this.#connection.authorOf(this.loggedInUser());
+  }
+
+  /** null: authentication is off, or the caller is no user. */
+  loggedInUser(): string | null {
+    return this.#connection.port.machine.admin.auth.isEnabled ? this.#name() || null : null;
+  }
+
+  /** Decides by this node's applied state; null: permitted. */
+  denial(need: Need): EtcdError | null {
+    const { admin } = this.#connection.port.machine;
+    if (!admin.auth.isEnabled) return null;
+    const name = this.#name();
+    return name === null ? authErrors.invalidToken : admin.denial(name, need);
+  }
+
+  /** Throws the denial as a GrpcError. */
+  require(need: Need): void {
+    const denial = this.denial(need);
+    if (denial !== null) refuse(denial);
+  }
+
+  /** null: the token is invalid. */
+  #name(): string | null {
+    const { port, tokens, commonName } = this.#connection;
+    const { auth } = port.machine.admin;
+    if (this.#token !== null && auth.isEnabled) {
+      this.#login ??= tokens.read(this.#token);
+      return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
+    }
+    // Every client has a certificate. If it names no user, the answer is "user name is empty", which makes libraries
+    // log in.
+    const name = commonName();
+    return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
+  }
+}
+
+function refuse({ code, message }: EtcdError): never {
+  throw new GrpcError(code, message);
+}

@@ -1,0 +1,101 @@
+/**
+ * How a call of the etcd API is declared: a codec on each side and a function between them. Shared by the services.
+ */
+import type { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
+import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
+import { GrpcError, MalformedRequestError } from './grpc-frame.ts';
+import type { Call, UnaryMethod } from './grpc-server.ts';
+import { clusterIdOf, memberIdOf, termOf } from './identity.ts';
+import { type NodePort, NodeUnavailableError } from './port.ts';
+
+interface Encoder<T> {
+  encode(message: T, writer: BinaryWriter): BinaryWriter;
+}
+export interface Decoder<T> {
+  decode(bytes: Uint8Array): T;
+}
+
+export function unary<Request, Response>(
+  codecs: { readonly request: Decoder<Request>; readonly response: Encoder<Response> },
+  answer: (request: Request, call: Call & { readonly requestBytes: number }) => Response | Promise<Response>,
+): UnaryMethod {
+  const encode = (response: Response) => encodeMessage(codecs.response, response);
+  return (bytes, { timeoutMs, keepAnswer, caller, counted }) => {
+    const request = decodeRequest(codecs.request, bytes);
+    const response = answer(request, { timeoutMs, keepAnswer, caller, counted, requestBytes: bytes.length });
+    return response instanceof Promise ? response.then(encode) : encode(response);
+  };
+}
+
+export function decodeRequest<Request>(codec: Decoder<Request>, bytes: Uint8Array): Request {
+  try {
+    return codec.decode(bytes);
+  } catch (cause) {
+    throw new MalformedRequestError('grpc: error unmarshalling request', { cause });
+  }
+}
+
+export function fail(error: EtcdError): never {
+  throw new GrpcError(error.code, error.message);
+}
+
+/** Converts "node unavailable" into the error that etcd's clients expect. Other errors pass unchanged. */
+export function explain(cause: unknown): never {
+  if (!(cause instanceof NodeUnavailableError)) throw cause;
+  const { code, message } = cause.mayHaveHappened ? outcomeUnknown[cause.reason] : unavailable[cause.reason];
+  throw new GrpcError(code, message, { cause });
+}
+
+const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
+  busy: etcdErrors.tooManyRequests,
+  noSpace: etcdErrors.noSpace,
+  noLeader: etcdErrors.noLeader,
+  timeout: etcdErrors.timeout,
+  stopping: etcdErrors.stopped,
+};
+
+/** A client must not read these as "it did not happen". */
+const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
+  busy: etcdErrors.timeout,
+  noSpace: etcdErrors.timeout,
+  noLeader: etcdErrors.timeoutLeaderLost,
+  timeout: etcdErrors.timeout,
+  stopping: etcdErrors.timeoutConnectionLost,
+};
+
+/** Fills in the fields of a response's header that the state machine does not know. */
+export class Headers {
+  readonly #port: NodePort;
+  readonly #clusterId: bigint;
+  readonly #memberId: bigint;
+  /** Computing with bigints allocates, so the term is kept until the ballot changes. */
+  #term = { leaderBallot: 0, raftTerm: 0n };
+
+  constructor(port: NodePort) {
+    this.#port = port;
+    this.#clusterId = clusterIdOf(port.clusterId);
+    this.#memberId = memberIdOf(port.self.nodeId);
+  }
+
+  get memberId(): bigint {
+    return this.#memberId;
+  }
+
+  at(revision: bigint): ResponseHeader {
+    const { leaderBallot, generation } = this.#port;
+    if (leaderBallot !== this.#term.leaderBallot)
+      this.#term = { leaderBallot, raftTerm: termOf({ leaderBallot, generation }) };
+    const { raftTerm } = this.#term;
+    return { clusterId: this.#clusterId, memberId: this.#memberId, revision, raftTerm };
+  }
+
+  now(): ResponseHeader {
+    return this.at(BigInt(this.#port.machine.revision));
+  }
+
+  complete<T extends { header: ResponseHeader | undefined }>(response: T): T {
+    return { ...response, header: this.at(response.header?.revision ?? 0n) };
+  }
+}

@@ -1,0 +1,287 @@
+/**
+ * Serves etcd's v3 API on the client port. With TLS only clients with a certificate of a trusted CA are admitted;
+ * without TLS, the port speaks HTTP/2 in the clear (h2c). Services fill one table of methods; a new call is one entry.
+ * Plain HTTP requests, including HTTP/1.1, go to plain/endpoint.ts.
+ */
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
+import {
+  type ClusterSettings,
+  DEFAULT_CONNECTIONS,
+  DEFAULT_REQUEST_BYTES,
+  DEFAULT_TXN_OPS,
+  DEFAULT_WATCH_PROGRESS_MS,
+} from '../../shared/contract/cluster/cluster-settings.ts';
+import { etcdErrors } from '../../kv/errors.ts';
+import { addressOf } from '../net/address.ts';
+import { ClientFilter } from '../net/client-filter.ts';
+import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
+import { Newcomers } from '../net/newcomers.ts';
+import { admission } from './admission.ts';
+import { alarmMethods } from './alarm-service.ts';
+import { authMethods } from './auth-service.ts';
+import { ByteBudget } from './byte-budget.ts';
+import { countCalls } from './call-counting.ts';
+import { callersOn, needsLeader } from './caller.ts';
+import { clusterMethods } from './cluster-service.ts';
+import { downgradeMethods } from './downgrade-service.ts';
+import { serveGrpc } from './grpc-server.ts';
+import { guarded } from './guard.ts';
+import { Http2Connection } from './http2/connection.ts';
+import type { RequestHeaders } from './http2/header-decoder.ts';
+import { readPreface } from './http2/preface.ts';
+import { inspectionMethods } from './inspection/inspection-service.ts';
+import { kvMethods, type RequestLimits } from './kv-service.ts';
+import { keepAliveMethods, leaseMethods } from './lease-service.ts';
+import { listenLocally } from './local-socket.ts';
+import { lockMethods } from './lock-service.ts';
+import { maintenanceMethods } from './maintenance-service.ts';
+import { memberMethods } from './member-service.ts';
+import { OpenConversations } from './open-conversations.ts';
+import { PlainEndpoint } from './plain/endpoint.ts';
+import type { NodePort } from './port.ts';
+import { type OnRefused, watchHandshakes } from './refused-handshakes.ts';
+import { snapshotMethods } from './snapshot-service.ts';
+import { Tokens } from './tokens.ts';
+import { TalkTime, Turns } from './turns.ts';
+import { watchMethods } from './watch-service.ts';
+
+export type ClientTls = TlsTexts;
+
+export interface ClientServer {
+  /** For counting and limiting its connections. */
+  readonly listener: Server;
+  /** For injected faults. The unix socket is not behind it. */
+  readonly filter: ClientFilter;
+  /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
+  listen(address: { readonly host: string; readonly port: number }): Promise<number>;
+  /** Also serves on this unix socket (local-socket.ts). Rejects with the system's error. */
+  listenLocally(path: string): Promise<void>;
+  /** Takes over the connections that negotiate `REPORT_PROTOCOL`. Until then they are closed. */
+  onReportAsked(answer: (socket: TLSSocket) => void): void;
+  /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
+  close(graceMs?: number): Promise<void>;
+}
+
+/** As in etcd: a message may be this much longer than a request, and a call takes at most seven seconds. */
+const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
+const MAX_TIMEOUT_MS = 7000;
+/** A client whose host has died sends nothing, so the kernel probes it after a minute of silence. */
+const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
+/** Number of checks for stalled streams within `stalledMs`. */
+const STALL_ROUNDS = 4;
+/** Share of the byte budget that long-lived streams may use; the rest is left to calls. */
+const LASTING_SHARE = 0.5;
+
+export interface ClientBounds extends RequestLimits {
+  /**
+   * Byte limit on unanswered requests and unsent answers. Beyond it calls are refused with "too many requests" before
+   * their answer is built. One answer is built at a time, and needs up to twice its size while it is being built.
+   */
+  readonly keptBytes: number;
+  /** Budget of a single connection, so that one client cannot take everything. */
+  readonly keptBytesOfOne: number;
+  /** A call whose client neither sends nor reads anything is reset after 1 to 1.5 times this long. */
+  readonly stalledMs: number;
+  readonly connections: number;
+  /** Limit on connections that have not begun HTTP/2 yet. */
+  readonly newcomers: number;
+  readonly newcomerMs: number;
+  /** Interval of progress notifications to idle watchers that request them. */
+  readonly progressMs: number;
+}
+
+export const defaultClientBounds: ClientBounds = {
+  keptBytes: 256 << 20,
+  keptBytesOfOne: 128 << 20,
+  stalledMs: 10_000,
+  connections: DEFAULT_CONNECTIONS,
+  newcomers: 1024,
+  newcomerMs: 5000,
+  progressMs: DEFAULT_WATCH_PROGRESS_MS,
+  maxTxnOps: DEFAULT_TXN_OPS,
+  maxRequestBytes: DEFAULT_REQUEST_BYTES,
+};
+
+export function clientBoundsOf(settings: ClusterSettings): ClientBounds {
+  const {
+    watchProgressMs: progressMs = DEFAULT_WATCH_PROGRESS_MS,
+    maxConnections: connections = DEFAULT_CONNECTIONS,
+    maxTxnOps = DEFAULT_TXN_OPS,
+    maxRequestBytes = DEFAULT_REQUEST_BYTES,
+  } = settings;
+  return { ...defaultClientBounds, progressMs, connections, maxTxnOps, maxRequestBytes };
+}
+
+export function createClientServer(
+  port: NodePort,
+  tlsTexts: ClientTls | null,
+  bounds: ClientBounds = defaultClientBounds,
+): ClientServer {
+  const openConversations = new OpenConversations();
+  const hasLeader = () => port.status().believedLeader !== 0;
+  const tokens = new Tokens(port, Date.now);
+  const methods = guarded(port, {
+    methods: new Map([
+      ...kvMethods(port, bounds),
+      ...leaseMethods(port),
+      ...maintenanceMethods(port),
+      ...downgradeMethods(),
+      ...clusterMethods(port),
+      ...memberMethods(port, tlsTexts ? 'https' : 'http'),
+      ...alarmMethods(port),
+      ...authMethods(port, tokens),
+      ...inspectionMethods(port),
+    ]),
+    streams: new Map(snapshotMethods(port)),
+    conversations: new Map([
+      ...watchMethods(port, bounds.progressMs),
+      ...keepAliveMethods(port),
+      ...lockMethods(port, bounds.maxRequestBytes),
+    ]),
+  });
+  const service = {
+    ...methods,
+    openConversations,
+    limits: { maxMessageBytes: bounds.maxRequestBytes + MESSAGE_OVERHEAD_BYTES, maxTimeoutMs: MAX_TIMEOUT_MS },
+    refuse: (headers: RequestHeaders) => (needsLeader(headers) && !hasLeader() ? etcdErrors.noLeader : null),
+  };
+  const connections = new Set<Http2Connection>();
+  const budget = new ByteBudget(bounds.keptBytes);
+  const turnsOfClients = new Turns(new TalkTime());
+  const lasting = new ByteBudget(bounds.keptBytes * LASTING_SHARE);
+  /** The byte budgets of one client. */
+  const budgetsOfOne = () => {
+    const own = new ByteBudget(bounds.keptBytesOfOne, budget);
+    return { budget: own, lasting: new ByteBudget(bounds.keptBytesOfOne * LASTING_SHARE, own, lasting) };
+  };
+  const { meter } = port;
+  const countOn = countCalls(meter, methods);
+  const partsOf = (socket: Socket) => ({
+    ...budgetsOfOne(),
+    callerOf: callersOn(socket, { port, tokens }),
+    beginCall: countOn(socket),
+  });
+  const plain = new PlainEndpoint({
+    node: port,
+    gatewayFor: (socket) => ({ service, ...partsOf(socket) }),
+    onRequest: (socket) => newcomers.admit(socket),
+    stalledMs: bounds.stalledMs,
+  });
+  const onHttp2 = (socket: Socket): void => {
+    const own = partsOf(socket);
+    const ownService = { ...service, ...own, turns: new Turns(turnsOfClients) };
+    const connection = new Http2Connection(socket, {
+      onReady: () => newcomers.admit(socket),
+      onStream: (stream, headers) => {
+        if (PlainEndpoint.wants(headers)) plain.serveStream(stream, headers, { service, ...own });
+        else serveGrpc(stream, headers, ownService);
+      },
+    });
+    connections.add(connection);
+    socket.on('close', () => connections.delete(connection));
+  };
+  const onRefused: OnRefused = (...refusal) => meter.onHandshakeRefused(...refusal);
+  let answerReport = (socket: TLSSocket): void => void socket.destroy();
+  const onReport = (socket: TLSSocket) => answerReport(socket);
+  const onHttp1 = (socket: Socket) => plain.serveSocket(socket);
+  const filter = new ClientFilter();
+  const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
+  const newcomers = new Newcomers(server, {
+    atMost: bounds.newcomers,
+    deadlineMs: bounds.newcomerMs,
+    onTurnedAway: (address, _, { kind, bytesRead }) => {
+      if (bytesRead > 0) onRefused(address, kind);
+    },
+  });
+  watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
+  server.on('connection', (socket) => {
+    meter.connections += 1;
+    socket.on('close', () => (meter.connections -= 1));
+  });
+  server.maxConnections = bounds.connections;
+  let local: Server | null = null;
+  const rounds = setInterval(() => {
+    // A node that is removed or shut receives no more changes.
+    const isMember = port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot);
+    if (isMember && !port.isShut) openConversations.look(hasLeader());
+    else openConversations.endAll();
+    for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
+  }, bounds.stalledMs / STALL_ROUNDS).unref();
+  return {
+    listener: server,
+    filter,
+    onReportAsked: (answer) => (answerReport = answer),
+    listen: (address) =>
+      new Promise((resolve, reject) => {
+        server.once('error', reject);
+        server.listen(address, () => {
+          server.off('error', reject);
+          server.on('error', () => {});
+          resolve((server.address() as AddressInfo).port);
+        });
+      }),
+    listenLocally: async (path) => {
+      local = await listenLocally(path, (socket) =>
+        readPreface(socket, { isHttp2: () => onHttp2(socket), isOther: () => socket.destroy() }),
+      );
+    },
+    close: (graceMs = 1000) =>
+      new Promise((resolve) => {
+        clearInterval(rounds);
+        server.close(() => resolve());
+        local?.close();
+        newcomers.clear();
+        plain.close();
+        openConversations.endAll();
+        for (const connection of connections) connection.close();
+        setTimeout(() => connections.forEach((connection) => connection.destroy()), graceMs).unref();
+      }),
+  };
+}
+
+interface Spoken {
+  readonly onHttp1: (socket: Socket) => void;
+  readonly onHttp2: (socket: Socket) => void;
+  readonly onReport: (socket: TLSSocket) => void;
+  readonly onRefused: OnRefused;
+}
+
+/**
+ * Hands over a socket once the client is authenticated and its protocol is known. Over TLS, that must be the negotiated
+ * protocol.
+ */
+function createSocketServer(
+  tlsTexts: ClientTls | null,
+  { onHttp1, onHttp2, onReport, onRefused }: Spoken,
+  filter: ClientFilter,
+): Server {
+  const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
+    // A lost connection needs no report, but without a listener the error would end the process.
+    socket.on('error', () => {});
+    filter.watch(socket);
+    const refuse = () => {
+      onRefused(addressOf(socket), 'protocol');
+      socket.destroy();
+    };
+    readPreface(socket, {
+      isHttp2: () => (agreed === 'http/1.1' ? refuse() : onHttp2(socket)),
+      isOther: () => (agreed === 'h2' ? refuse() : onHttp1(socket)),
+    });
+  };
+  if (!tlsTexts) return createServer(socketOptions, (socket) => onSocket(socket, null));
+  const options = {
+    requestCert: true,
+    rejectUnauthorized: true,
+    minVersion: 'TLSv1.2',
+    ALPNProtocols: ['h2', 'http/1.1', REPORT_PROTOCOL],
+  } as const;
+  const admits = admission(tlsTexts, onRefused);
+  return createTlsServer(tlsTexts, { ...options, ...socketOptions }, (socket) => {
+    if (!admits(socket)) return;
+    if (socket.alpnProtocol === REPORT_PROTOCOL) return onReport(socket);
+    // A client that negotiates no protocol speaks HTTP/1.1.
+    onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
+  });
+}

@@ -1,0 +1,57 @@
+/** etcdserverpb.Maintenance/Status and grpc.health.v1: this node's status. */
+import {
+  HealthCheckRequest,
+  HealthCheckResponse,
+  HealthCheckResponse_ServingStatus,
+} from '../../shared/contract/etcd/health.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { grpcCode } from '../../kv/errors.ts';
+import { alarmsOf } from './alarm-service.ts';
+import { Headers, unary } from './calls.ts';
+import { ETCD_VERSION } from './etcd-version.ts';
+import { GrpcError } from './grpc-frame.ts';
+import type { UnaryMethod } from './grpc-server.ts';
+import { memberIdOf, termOf } from './identity.ts';
+import type { NodePort } from './port.ts';
+
+export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
+  const headers = new Headers(port);
+  return [
+    [
+      '/etcdserverpb.Maintenance/Status',
+      unary({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
+    ],
+    [
+      '/grpc.health.v1.Health/Check',
+      unary({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) => {
+        if (service !== '' && service !== 'etcdserverpb.Health')
+          throw new GrpcError(grpcCode.notFound, 'unknown service');
+        const { SERVING, NOT_SERVING } = HealthCheckResponse_ServingStatus;
+        return { status: port.status().believedLeader === 0 ? NOT_SERVING : SERVING };
+      }),
+    ],
+  ];
+}
+
+/** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */
+function statusOf(port: NodePort, headers: Headers): pb.StatusResponse {
+  const status = port.status();
+  const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
+  const { totalBytes, unusedBytes } = port.machine.held;
+  // Same wording as etcd, including the trailing space.
+  const alarms = alarmsOf(port).map(
+    ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
+  );
+  return {
+    header: headers.now(),
+    version: ETCD_VERSION,
+    dbSize: BigInt(totalBytes),
+    dbSizeInUse: BigInt(totalBytes - unusedBytes),
+    leader: leader ? memberIdOf(leader.nodeId) : 0n,
+    raftIndex: BigInt(status.decidedUpTo),
+    raftTerm: termOf(port),
+    raftAppliedIndex: BigInt(status.appliedUpTo),
+    errors: leader ? alarms : ['etcdserver: no leader', ...alarms],
+    isLearner: port.members.some(({ memberSlot, role }) => memberSlot === port.self.memberSlot && role === 'learner'),
+  };
+}

@@ -1,0 +1,295 @@
+/**
+ * A thin gRPC server over HTTP/2: routes a stream to its method, reads the framed request, answers with one framed
+ * message (grpc-stream.ts: with many) and the status in the trailers. Methods come from a table by path
+ * ("/etcdserverpb.KV/Put"); any other path is Unimplemented. Compression is not offered. Tested against etcd's Go
+ * client and grpc-js.
+ */
+import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
+import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { ByteAccount, type ByteBudget } from './byte-budget.ts';
+import type { BeginCall } from './call-counting.ts';
+import type { Caller, CallerOf } from './caller.ts';
+import { ConversationCall, type ConversationMethod } from './grpc-conversation.ts';
+import {
+  encodeGrpcMessage,
+  FrameReader,
+  frame,
+  MalformedRequestError,
+  parseGrpcTimeout,
+  prefixOf,
+  statusOf,
+  tooManyRequests,
+} from './grpc-frame.ts';
+import { type AnswerEnds, StreamingCall, type StreamingMethod } from './grpc-stream.ts';
+import { headerBlock } from './http2/header-block.ts';
+import type { RequestHeaders } from './http2/header-decoder.ts';
+import type { Http2Stream, StreamListener } from './http2/stream.ts';
+import { LongAnswer } from './long-answer.ts';
+import type { OpenConversations } from './open-conversations.ts';
+import type { Turns } from './turns.ts';
+
+export interface Call {
+  readonly caller: Caller;
+  readonly counted: CountedCall;
+  /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
+  readonly timeoutMs: number;
+  /**
+   * Call this with the estimated size before building an answer that may be large. Returns false if the client's budget
+   * cannot hold it or the client is gone. The bytes are returned when the stream closes.
+   */
+  readonly keepAnswer: (bytes: number) => boolean;
+}
+
+export type Answer = Uint8Array | LongAnswer;
+
+/** One request, one response, both in protobuf. Throws or rejects with GrpcError. */
+export type UnaryMethod = (request: Uint8Array, call: Call) => Answer | Promise<Answer>;
+
+export interface GrpcLimits {
+  /** Largest request message. */
+  readonly maxMessageBytes: number;
+  /** The deadline of a call that sets none, and the longest that is honoured. */
+  readonly maxTimeoutMs: number;
+}
+
+export interface GrpcService {
+  readonly methods: ReadonlyMap<string, UnaryMethod>;
+  readonly streams: ReadonlyMap<string, StreamingMethod>;
+  readonly conversations: ReadonlyMap<string, ConversationMethod>;
+  readonly openConversations: OpenConversations;
+  /** Schedules this client's calls. */
+  readonly turns: Turns;
+  readonly limits: GrpcLimits;
+  readonly callerOf: CallerOf;
+  readonly beginCall: BeginCall;
+  /** Returns why a call with these headers is refused outright, or null. */
+  readonly refuse: (headers: RequestHeaders) => EtcdError | null;
+  /** The budget for memory that a stream holds until it is closed. */
+  readonly budget: ByteBudget;
+  /** The part of `budget` for memory that the client may hold indefinitely. */
+  readonly lasting: ByteBudget;
+}
+
+/** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
+const STREAM_BYTES = 16 * 1024;
+const CHUNK_BYTES = 256;
+/** Overhead of an idle conversation. Its messages are charged separately. */
+const CONVERSATION_BYTES = 4 * 1024;
+/** Largest request for a stream of answers; the stream's own share of the budget covers it. */
+const SMALL_REQUEST_BYTES = 4 * 1024;
+/**
+ * This much of an answer is reserved with the stream, so that an admitted change can always be answered, whatever other
+ * calls hold.
+ */
+const SMALL_ANSWER_BYTES = 4 * 1024;
+/** A larger answer is sent without copying. */
+const COPIED_BYTES = 64 * 1024;
+
+const answerHeaders = { ':status': '200', 'content-type': 'application/grpc' };
+const answerBlock = headerBlock(answerHeaders);
+const okBlock = headerBlock({ 'grpc-status': '0' });
+const notGrpcBlock = headerBlock({ ':status': '415' });
+
+/** Calls that go through the whole store. Only the client's deadline limits them. */
+const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
+
+/** The longest time that the server allows for a call. */
+export function longestMsOf(path: string, limits: GrpcLimits): number {
+  return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
+}
+
+/** Consoles ask for Synod's snapshot by etcd's method, which nodes of every release know. Unlike gRPC libraries, they send no user-agent. */
+function methodOf(headers: RequestHeaders): string {
+  const path = headers.get(':path') ?? '';
+  return path === ETCD_SNAPSHOT && !headers.has('user-agent') ? OWN_SNAPSHOT : path;
+}
+
+/** Serves one stream. The stream must be fresh: nothing read, nothing answered. */
+export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service: GrpcService): void {
+  if (!headers.get('content-type')?.startsWith('application/grpc')) return stream.end(notGrpcBlock);
+  const path = methodOf(headers);
+  const method = service.methods.get(path);
+  const streaming = service.streams.get(path);
+  const conversing = service.conversations.get(path);
+  const caller = service.callerOf(headers);
+  const counted = service.beginCall(path, headers, caller);
+  if (!method && !streaming && !conversing)
+    return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
+  const refusal = service.refuse(headers);
+  if (refusal) return endWithStatus(stream, counted, refusal);
+  const room = new ByteAccount(service.budget);
+  const hasRoom = conversing ? !room.isScarce && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
+  if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
+  const { maxMessageBytes } = service.limits;
+  if (conversing) {
+    const lastingRoom = new ByteAccount(service.lasting);
+    const onClose = () => service.openConversations.delete(call);
+    const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
+    const call = new ConversationCall(stream, { ...parts, caller, counted, turns: service.turns });
+    service.openConversations.add(call, headers);
+    return stream.listen(call);
+  }
+  if (streaming) {
+    const parts = { method: streaming, caller, counted, ends: endsOf(counted), room };
+    return stream.listen(new StreamingCall(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
+  }
+  const timeoutMs = Math.min(
+    parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity,
+    longestMsOf(path, service.limits),
+  );
+  if (method) stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, maxMessageBytes }));
+}
+
+function endsOf(counted: CountedCall): AnswerEnds {
+  return {
+    begin: (stream) => stream.respond(answerBlock),
+    succeed: (stream) => {
+      counted.succeeded();
+      stream.end(okBlock);
+    },
+    fail: (stream, error) => endWithStatus(stream, counted, statusOf(error)),
+  };
+}
+
+class UnaryCall implements StreamListener {
+  readonly #stream: Http2Stream;
+  readonly #method: UnaryMethod;
+  readonly #call: Call;
+  readonly #room: ByteAccount;
+  readonly #reader: FrameReader;
+  #request: Uint8Array | null = null;
+  /** Bytes of the answer that are counted in the budget, including the part that the stream's own share covers. */
+  #answerBytes = 0;
+  /** The method has not answered yet. */
+  #isWorking = false;
+  #long: LongAnswer | null = null;
+
+  constructor(
+    stream: Http2Stream,
+    call: Pick<Call, 'caller' | 'counted' | 'timeoutMs'> & {
+      readonly method: UnaryMethod;
+      readonly room: ByteAccount;
+      readonly maxMessageBytes: number;
+    },
+  ) {
+    this.#stream = stream;
+    this.#method = call.method;
+    const { caller, counted, timeoutMs } = call;
+    this.#call = { caller, counted, timeoutMs, keepAnswer: (bytes) => this.#keepAnswer(bytes) };
+    this.#room = call.room;
+    this.#reader = new FrameReader(call.maxMessageBytes);
+  }
+
+  onData(chunk: Buffer): void {
+    try {
+      if (!this.#room.take(chunk.length + CHUNK_BYTES)) throw tooManyRequests();
+      this.#reader.push(chunk);
+      for (let message = this.#reader.next(); message; message = this.#reader.next()) {
+        if (this.#request) throw new MalformedRequestError('a unary call carries one message');
+        this.#request = message;
+        this.#call.counted.received(message.length);
+      }
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  onEnd(): void {
+    if (this.#request === null || this.#reader.unreadBytes > 0)
+      return this.#fail(new MalformedRequestError('the request ended before its message'));
+    try {
+      const response = this.#method(this.#request, this.#call);
+      if (!(response instanceof Promise)) return this.#answer(response);
+      this.#isWorking = true;
+      response.then(
+        (bytes) => {
+          this.#endWork();
+          this.#answer(bytes);
+        },
+        (error: unknown) => {
+          this.#endWork();
+          this.#fail(error);
+        },
+      );
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /**
+   * A cancelled call keeps its budget while the node works on it, so a client cannot pile up work by cancelling
+   * (CVE-2023-44487).
+   */
+  onClose(): void {
+    this.#call.counted.closed(this.#call.timeoutMs);
+    this.#long?.close();
+    if (!this.#isWorking) this.#room.close();
+  }
+
+  onDrained(): void {
+    this.#long?.onDrained();
+  }
+
+  #fail(error: unknown): void {
+    endWithStatus(this.#stream, this.#call.counted, statusOf(error));
+  }
+
+  #endWork(): void {
+    this.#isWorking = false;
+    if (!this.#stream.isOpen) this.#room.close();
+  }
+
+  #answerInPieces(answer: LongAnswer): void {
+    const stream = this.#stream;
+    const { counted } = this.#call;
+    if (!stream.isOpen) return answer.close();
+    stream.respond(answerBlock);
+    stream.write(prefixOf(answer.bytes));
+    this.#long = answer;
+    answer.send('protobuf', {
+      write: (piece) => {
+        counted.sent(piece.length);
+        stream.write(piece);
+      },
+      end: () => endsOf(counted).succeed(stream),
+      fail: (error) => this.#fail(error),
+    });
+  }
+
+  #answer(response: Answer): void {
+    if (response instanceof LongAnswer) return this.#answerInPieces(response);
+    const stream = this.#stream;
+    const { counted } = this.#call;
+    if (!stream.isOpen) return;
+    // The answer is larger than what was reserved. The change may have happened, so the error must not look like a
+    // refusal.
+    if (!this.#keepAnswer(Math.max(0, response.length - this.#answerBytes)))
+      return endWithStatus(stream, counted, etcdErrors.timeout);
+    counted.sent(response.length);
+    counted.succeeded();
+    stream.respond(answerBlock);
+    if (response.length <= COPIED_BYTES) stream.write(frame(response));
+    else stream.write(prefixOf(response.length), response);
+    stream.end(okBlock);
+  }
+
+  #keepAnswer(bytes: number): boolean {
+    const total = this.#answerBytes + bytes;
+    const isKept = this.#stream.isOpen && this.#room.take(beyondSmall(total) - beyondSmall(this.#answerBytes));
+    if (isKept) this.#answerBytes = total;
+    return isKept;
+  }
+}
+
+function beyondSmall(answerBytes: number): number {
+  return Math.max(0, answerBytes - SMALL_ANSWER_BYTES);
+}
+
+/** In the trailers, or as a response of headers only ("Trailers-Only"). */
+function endWithStatus(stream: Http2Stream, counted: CountedCall, error: EtcdError): void {
+  counted.failed(error);
+  if (!stream.isOpen) return;
+  const status = { 'grpc-status': String(error.code), 'grpc-message': encodeGrpcMessage(error.message) };
+  stream.end(headerBlock(stream.hasResponded ? status : { ...answerHeaders, ...status }));
+}

@@ -1,0 +1,127 @@
+/**
+ * A gRPC call with one request and a stream of answers, pulled from the source only as fast as the client reads. The
+ * source is never polled while an earlier answer is queued, or twice in one turn of the event loop.
+ */
+
+import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { ByteAccount } from './byte-budget.ts';
+import type { Caller } from './caller.ts';
+import { FrameReader, MalformedRequestError, prefixOf } from './grpc-frame.ts';
+import type { Http2Stream, StreamListener } from './http2/stream.ts';
+
+/** Yields answers until `next` returns null. `close` is called once, however the call ends. */
+export interface AnswerSource {
+  /** An answer is valid until the next is requested. */
+  readonly next: () => Uint8Array | null;
+  /** A figure that changes when the node has worked for others. */
+  readonly otherWork: () => number;
+  readonly close: () => void;
+}
+
+/** Throws or rejects with GrpcError. */
+export type StreamingMethod = (request: Uint8Array, caller: Caller) => Promise<AnswerSource>;
+
+/** How an answer is begun and ended. */
+export interface AnswerEnds {
+  readonly begin: (stream: Http2Stream) => void;
+  readonly succeed: (stream: Http2Stream) => void;
+  readonly fail: (stream: Http2Stream, error: unknown) => void;
+}
+
+export interface StreamingParts {
+  readonly method: StreamingMethod;
+  readonly caller: Caller;
+  readonly counted: CountedCall;
+  readonly ends: AnswerEnds;
+  readonly room: ByteAccount;
+  /** Largest request message. */
+  readonly maxMessageBytes: number;
+}
+
+/** The pause after work for others. An answer takes about a millisecond, so a busy node gives it a third of its time. */
+const GIVE_WAY_MS = 2;
+
+export class StreamingCall implements StreamListener {
+  readonly #stream: Http2Stream;
+  readonly #parts: StreamingParts;
+  readonly #reader: FrameReader;
+  #request: Uint8Array | null = null;
+  #source: AnswerSource | null = null;
+  #isTurnDue = false;
+  #otherWork = 0;
+
+  constructor(stream: Http2Stream, parts: StreamingParts) {
+    this.#stream = stream;
+    this.#parts = parts;
+    this.#reader = new FrameReader(parts.maxMessageBytes);
+  }
+
+  onData(chunk: Buffer): void {
+    try {
+      this.#reader.push(chunk);
+      for (let message = this.#reader.next(); message; message = this.#reader.next()) {
+        if (this.#request) throw new MalformedRequestError('this call carries one message');
+        this.#request = message;
+      }
+    } catch (error) {
+      this.#parts.ends.fail(this.#stream, error);
+    }
+  }
+
+  onEnd(): void {
+    const { method, caller, ends } = this.#parts;
+    if (this.#request === null || this.#reader.unreadBytes > 0)
+      return ends.fail(this.#stream, new MalformedRequestError('the request ended before its message'));
+    method(this.#request, caller).then(
+      (source) => {
+        if (!this.#stream.isOpen) return source.close();
+        this.#source = source;
+        ends.begin(this.#stream);
+        this.onDrained();
+      },
+      (error: unknown) => ends.fail(this.#stream, error),
+    );
+  }
+
+  /** Everything written has left the send queue. */
+  onDrained(): void {
+    if (this.#isTurnDue || this.#source === null) return;
+    this.#isTurnDue = true;
+    const turn = () => {
+      this.#isTurnDue = false;
+      this.#sendNext();
+    };
+    const before = this.#otherWork;
+    this.#otherWork = this.#source.otherWork();
+    if (this.#otherWork === before) setImmediate(turn);
+    else setTimeout(turn, GIVE_WAY_MS);
+  }
+
+  onClose(): void {
+    this.#parts.counted.closed();
+    this.#parts.room.close();
+    this.#closeSource();
+  }
+
+  #sendNext(): void {
+    if (this.#source === null || !this.#stream.isOpen) return;
+    try {
+      const answer = this.#source.next();
+      if (answer === null) {
+        this.#closeSource();
+        return this.#parts.ends.succeed(this.#stream);
+      }
+      if (answer.length === 0) return this.onDrained();
+      this.#parts.counted.sent(answer.length);
+      this.#stream.write(prefixOf(answer.length), answer);
+    } catch (error) {
+      this.#closeSource();
+      this.#parts.ends.fail(this.#stream, error);
+    }
+  }
+
+  #closeSource(): void {
+    this.#source?.close();
+    this.#source = null;
+  }
+}

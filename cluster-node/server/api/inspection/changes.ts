@@ -1,0 +1,191 @@
+/** The history by revision, newest first. One answer covers a bounded part of it, and says where to go on. */
+import {
+  type InspectionAnswer,
+  type InspectionRequest,
+  SHOWN_BYTES,
+} from '../../../shared/contract/clients/inspection.ts';
+import {
+  type Bucket,
+  type ChangeFilter,
+  commonStart,
+  type ListedChange,
+} from '../../../shared/contract/clients/key-changes.ts';
+import { type AuthorText, authorIn, authorName } from '../../../shared/contract/clients/stamp.ts';
+import type { KeyText } from '../../../kv/ordered-map.ts';
+import { STEP, type Steps } from '../../../kv/steps.ts';
+import type { VersionRef } from '../../../kv/versions.ts';
+import { type Port, ROW_BYTES } from './keys.ts';
+import { stampOf } from './stamps.ts';
+
+type Request = ChangeFilter & { readonly upTo: number | null };
+
+const STEPS_PER_ANSWER = 256;
+const ANSWER_BYTES = 256 * 1024;
+
+/** What a revision did below the prefix. `common` is null unless the keys were asked for. */
+interface Summary {
+  readonly revision: number;
+  puts: number;
+  deletes: number;
+  common: KeyText | null;
+}
+
+export function* listChanges(port: Port, request: InspectionRequest<'Changes'>): Steps<InspectionAnswer<'Changes'>> {
+  const changes: ListedChange[] = [];
+  let bytes = 0;
+  const walked = yield* walk(port, { ...request, withKeys: true }, ({ revision, puts, deletes, common }) => {
+    if (changes.length === request.limit || bytes > ANSWER_BYTES) return false;
+    const isOneKey = puts + deletes === 1 && common !== null && common.length <= SHOWN_BYTES;
+    const prefix = (common ?? '').slice(0, SHOWN_BYTES);
+    changes.push({ revision, stamp: stampOf(port, revision), puts, deletes, prefix, isOneKey });
+    bytes += ROW_BYTES + prefix.length;
+    return true;
+  });
+  const { machine } = port;
+  const revision = oldestOf(port);
+  const atUnixMs = revision > machine.revision ? null : (machine.stamps.of(revision)?.atUnixMs ?? null);
+  const oldest = { revision, atUnixMs, isCompacted: machine.keys.compactedUpTo > 1 };
+  const first = machine.revisionAt(0);
+  return { ...walked, changes, oldest, recordedFromUnixMs: first.kind === 'tooEarly' ? first.earliestUnixMs : null };
+}
+
+export function* activityOf(port: Port, request: InspectionRequest<'Activity'>): Steps<InspectionAnswer<'Activity'>> {
+  const { bucketMs } = request;
+  const buckets: Bucket[] = [];
+  let largest: InspectionAnswer<'Activity'>['largest'] = null;
+  const walked = yield* walk(port, { ...request, withKeys: false }, ({ revision, puts, deletes }) => {
+    const stamp = port.machine.stamps.of(revision);
+    if (stamp !== null) {
+      const atUnixMs = stamp.atUnixMs - (stamp.atUnixMs % bucketMs);
+      let bucket = buckets.at(-1);
+      if (bucket?.atUnixMs !== atUnixMs) {
+        if (buckets.length * ROW_BYTES > ANSWER_BYTES) return false;
+        buckets.push((bucket = { atUnixMs, puts: 0, deletes: 0 }));
+      }
+      bucket.puts += puts;
+      bucket.deletes += deletes;
+    }
+    if (deletes > (largest?.deletes ?? 0)) largest = { revision, deletes };
+    return true;
+  });
+  return { ...walked, buckets, largest };
+}
+
+/** The first revision whose change is known. An empty store is at revision 1. */
+const oldestOf = ({ machine }: Port): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
+
+/** Gives `take` each revision that matches, until it returns false: that one is left to the next answer. */
+function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
+  const { revision } = port.machine;
+  const stamps = new StampFilter(port, request);
+  const answer = (next: number | null) => ({ revision, next, hasUnrecorded: stamps.hasUnrecorded });
+  let upTo = Math.min(request.upTo ?? revision, revision);
+  for (let step = 0; upTo >= oldestOf(port) && !stamps.isPast; step++) {
+    if (step >= STEPS_PER_ANSWER) return answer(upTo);
+    const { machine } = port;
+    let from = Math.max(oldestOf(port), upTo - STEP + 1);
+    while (from < upTo && machine.history.byRevision.count(from, upTo, STEP) > STEP)
+      from = Math.ceil((from + upTo) / 2);
+    const byStamp = stamps.within(from, upTo);
+    const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
+    const summaries: Summary[] = [];
+    // Only a single revision has more changes than one step takes.
+    for (let skip = 0; ; skip += STEP) {
+      if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted }, summaries)) break;
+      step++;
+      yield;
+      // Another machine may have the changes of a revision in another order.
+      if (port.machine !== machine || from < oldestOf(port)) return answer(upTo);
+    }
+    for (const summary of summaries.reverse())
+      if ((summary.deletes > 0 || !request.onlyDeletions) && !take(summary)) return answer(summary.revision);
+    upTo = from - 1;
+    yield;
+  }
+  return answer(null);
+}
+
+interface Part {
+  readonly prefix: KeyText;
+  readonly withKeys: boolean;
+  readonly from: number;
+  readonly upTo: number;
+  readonly skip: number;
+  readonly isWanted: (revision: number) => boolean;
+}
+
+/** Adds one step's changes to the ascending `summaries`. Returns whether there are more. */
+function summarize({ machine }: Port, part: Part, summaries: Summary[]): boolean {
+  const { versions, byRevision } = machine.history;
+  const { prefix, withKeys, isWanted } = part;
+  let left = STEP;
+  const look = (ref: VersionRef, revision: number) => {
+    if (left-- === 0) return false;
+    if ((prefix !== '' && !versions.changedKeyStartsWith(ref, prefix)) || !isWanted(revision)) return true;
+    let summary = summaries.at(-1);
+    if (summary?.revision !== revision) summaries.push((summary = { revision, puts: 0, deletes: 0, common: null }));
+    if (versions.isDeletion(ref)) summary.deletes++;
+    else summary.puts++;
+    if (withKeys) summary.common = commonStart(summary.common, versions.changedKey(ref));
+    return true;
+  };
+  byRevision.forEach(part.from, part.upTo, look, part.skip);
+  return left < 0;
+}
+
+/** False only if it is certain after one step. */
+function mayHaveDeletion({ machine }: Port, from: number, upTo: number): boolean {
+  const { versions, byRevision } = machine.history;
+  let [left, mayHave] = [STEP, false];
+  byRevision.forEach(from, upTo, (ref) => !(mayHave = left-- === 0 || versions.isDeletion(ref)));
+  return mayHave;
+}
+
+/** Applies the filter's period and author to revisions, which must come in descending order. */
+class StampFilter {
+  /** A revision before the period was met. Times never go backwards, so no earlier one can match. */
+  isPast = false;
+  /** A revision without a stamp was left out, and may be one of those that are meant. */
+  hasUnrecorded = false;
+  readonly #port: Port;
+  readonly #filter: ChangeFilter;
+  readonly #matches = new Map<AuthorText, boolean>();
+
+  constructor(port: Port, filter: ChangeFilter) {
+    this.#port = port;
+    this.#filter = filter;
+  }
+
+  /** Which of these revisions match. null: none. */
+  within(from: number, upTo: number): ((revision: number) => boolean) | null {
+    const { fromUnixMs, toUnixMs, by } = this.#filter;
+    if (fromUnixMs === null && toUnixMs === null && by === '') return () => true;
+    const { stamps } = this.#port.machine;
+    const wanted = new Uint8Array(upTo - from + 1);
+    const isLater = (stamp: { atUnixMs: number } | null) => stamp !== null && stamp.atUnixMs > (toUnixMs ?? Infinity);
+    for (let revision = isLater(stamps.of(from)) ? from : upTo; revision >= from && !this.isPast; revision--) {
+      const stamp = stamps.of(revision);
+      if (stamp === null) this.hasUnrecorded = true;
+      else if (isLater(stamp)) this.hasUnrecorded = false;
+      else if (stamp.atUnixMs < (fromUnixMs ?? 0)) this.isPast = true;
+      else if (by === '' || this.#isBy(stamp.author)) wanted[revision - from] = 1;
+    }
+    return wanted.includes(1) ? (revision) => wanted[revision - from] === 1 : null;
+  }
+
+  #isBy(text: AuthorText): boolean {
+    let isMatch = this.#matches.get(text);
+    if (isMatch === undefined) {
+      const author = authorIn(text);
+      isMatch = author !== null && hasWords(authorName(author), this.#filter.by);
+      this.#matches.set(text, isMatch);
+    }
+    return isMatch;
+  }
+}
+
+/** Whole words only, in either case: an undo of 10.0.0.7 must not take 10.0.0.70 back. */
+function hasWords(name: string, words: string): boolean {
+  const literal = words.trim().replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
+  return new RegExp(String.raw`(?<![\p{L}\p{N}_-])${literal}(?![\p{L}\p{N}_-])`, 'iu').test(name);
+}

@@ -1,0 +1,73 @@
+/** Answers the questions of contract/inspection.ts. Long ones run in steps, so that clients hardly wait. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type * as z from 'zod';
+import {
+  type Inspection,
+  type InspectionAnswer,
+  inspectionPath,
+  inspections,
+} from '../../../shared/contract/clients/inspection.ts';
+import type { Steps } from '../../../kv/steps.ts';
+import { decodeRequest, explain } from '../calls.ts';
+import { tooManyRequests } from '../grpc-frame.ts';
+import type { UnaryMethod } from '../grpc-server.ts';
+import { leaseClients } from '../lease-clients.ts';
+import type { NodePort } from '../port.ts';
+import { settled } from '../settled.ts';
+import { activityOf, listChanges } from './changes.ts';
+import { listFolder } from './folders.ts';
+import { findKeys, sizesOf, versionsOf } from './keys.ts';
+import { listLeases, listLocks } from './leases.ts';
+import { planUndo } from './undo.ts';
+
+export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
+  function method<Name extends Inspection, Request extends { serializable: boolean }>(
+    name: Name,
+    schema: z.ZodType<Request>,
+    answerTo: (port: NodePort, request: Request) => Steps<InspectionAnswer<Name>> | InspectionAnswer<Name>,
+  ): [string, UnaryMethod] {
+    const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
+    const answer: UnaryMethod = async (bytes, call) => {
+      const request = decodeRequest({ decode }, bytes);
+      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+      const work = answerTo(port, request);
+      const encoded = Buffer.from(
+        JSON.stringify(Symbol.iterator in work ? await inTurns(work, port, call.timeoutMs) : work),
+      );
+      if (!call.keepAnswer(encoded.length)) throw tooManyRequests();
+      return encoded;
+    };
+    return [inspectionPath(name), answer];
+  }
+  return [
+    method('List', inspections.List.request, listFolder),
+    method('Find', inspections.Find.request, findKeys),
+    method('Sizes', inspections.Sizes.request, sizesOf),
+    method('Versions', inspections.Versions.request, versionsOf),
+    method('RevisionAt', inspections.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
+    method('Changes', inspections.Changes.request, listChanges),
+    method('Activity', inspections.Activity.request, activityOf),
+    method('Undo', inspections.Undo.request, planUndo),
+    method('Leases', inspections.Leases.request, listLeases),
+    method('Locks', inspections.Locks.request, listLocks),
+    method('LeaseClients', inspections.LeaseClients.request, leaseClients),
+    method('Access', inspections.Access.request, accessOf),
+  ];
+}
+
+/** The steps of one answer are bounded, so a busy node finishes them however long that takes. */
+async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: number): Promise<Result> {
+  for (;;) {
+    // Leases have no history that would hide an unfinished entry.
+    await settled(port, timeoutMs);
+    const step = steps.next();
+    if (step.done) return step.value;
+    await nextTurn();
+  }
+}
+
+function accessOf({ machine }: NodePort): InspectionAnswer<'Access'> {
+  const { isEnabled, users, roles } = machine.admin.auth.content();
+  const shown = users.map((user) => ({ name: user.name, hasPassword: user.passwordHash !== null, roles: user.roles }));
+  return { isEnabled, users: shown, roles };
+}

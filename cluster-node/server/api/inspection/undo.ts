@@ -1,0 +1,154 @@
+/**
+ * Works out what it takes to undo some revisions, key by key. It writes nothing: the console does, as a client.
+ * A key is written only while its newest version is of those revisions, so no later write is ever overwritten.
+ */
+import {
+  type InspectionAnswer,
+  type InspectionRequest,
+  SHOWN_BYTES,
+} from '../../../shared/contract/clients/inspection.ts';
+import {
+  commonStart,
+  type Fate,
+  noUndoTallies,
+  UNDO_EXAMPLES,
+  UNDO_GROUP,
+} from '../../../shared/contract/clients/key-changes.ts';
+import { isInSpans } from '../../../shared/contract/clients/revision-spans.ts';
+import { authorIn } from '../../../shared/contract/clients/stamp.ts';
+import type { KeyText } from '../../../kv/ordered-map.ts';
+import type { Steps } from '../../../kv/steps.ts';
+import { NO_VERSION, type VersionRef, type Versions } from '../../../kv/versions.ts';
+import { keysAt, leaseOf, type Port, scan } from './keys.ts';
+import { lockEndsOf } from './leases.ts';
+
+type Request = InspectionRequest<'Undo'>;
+type Answer = InspectionAnswer<'Undo'>;
+
+/** The fields around a key and its value in a guarded transaction. */
+const WRITE_BYTES = 48;
+/** Those of the transaction and its groups. */
+const TRANSACTION_BYTES = 16;
+/** Stepping to an older version takes as long as comparing this many bytes. */
+const BYTES_AS_A_VERSION = 64;
+
+/** The versions of a key that matter. Each but `undone` may be `NO_VERSION`. */
+interface Chain {
+  readonly newest: VersionRef;
+  /** The first one after `undone`. */
+  readonly following: VersionRef;
+  /** The newest one of the revisions that are undone. */
+  readonly undone: VersionRef;
+  /** The one that those revisions replaced. */
+  readonly wanted: VersionRef;
+}
+
+export function* planUndo(port: Port, request: Request): Steps<Answer> {
+  const { prefix, from, spans, seen, writing } = request;
+  const before = (spans[0]?.[0] ?? 1) - 1;
+  const tallies = noUndoTallies();
+  const writes: Answer['writes'] = [];
+  const undoneAt = new Map<number, number>();
+  const sum = { common: null as KeyText | null, bytes: 0 };
+  keysAt(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
+  keysAt(port, before);
+  const scanned = yield* scan(port, { prefix, from, revision: null }, (key, newest, versions) => {
+    const { chain, steps } = chainOf(versions, newest, request);
+    if (chain === null) return steps * BYTES_AS_A_VERSION;
+    const { fate, to, doneAt } = judge(port, key, chain, request);
+    const bytes = to === undefined ? 0 : writeBytes(versions, key, to);
+    if (writing !== null && to !== undefined) {
+      const room = Math.min(writing.pageBytes, request.requestBytes) - TRANSACTION_BYTES;
+      if (writes.length === UNDO_GROUP ** 2 || (writes.length > 0 && sum.bytes + bytes > room)) return 'full';
+      writes.push(writeOf(versions, key, { newest, to }));
+    } else if (writes.length === 0) {
+      const tally = tallies[writing === null && doneAt !== undefined ? 'same' : fate];
+      if (tally.count++ < UNDO_EXAMPLES) tally.keys.push(key.slice(0, SHOWN_BYTES));
+      if (writing !== null && doneAt !== undefined) undoneAt.set(doneAt, (undoneAt.get(doneAt) ?? 0) + 1);
+      sum.common = commonStart(sum.common, key.slice(0, SHOWN_BYTES));
+    }
+    sum.bytes += bytes;
+    return steps * BYTES_AS_A_VERSION + (exists(versions, chain.wanted) ? versions.valueBytes(chain.wanted) : 0);
+  });
+  // A compaction between two steps may have dropped what was wanted.
+  keysAt(port, before);
+  const next = writes[0]?.key ?? scanned.next;
+  return { next, tallies, ...sum, writes, undoneAt: byConsoles(port, undoneAt) };
+}
+
+/** `chain` null: the revisions did not touch the key. */
+function chainOf(versions: Versions, newest: VersionRef, { spans }: Request): { chain: Chain | null; steps: number } {
+  const first = spans[0]?.[0] ?? Infinity;
+  const isUndone = (ref: VersionRef) => ref !== NO_VERSION && isInSpans(spans, versions.revision(ref));
+  let [following, undone, steps] = [NO_VERSION, newest, 0];
+  for (; !isUndone(undone); steps++) {
+    if (undone === NO_VERSION || versions.revision(undone) < first) return { chain: null, steps };
+    following = undone;
+    undone = versions.previous(undone);
+  }
+  let wanted = undone;
+  for (; isUndone(wanted); steps++) wanted = versions.previous(wanted);
+  return { chain: { newest, following, undone, wanted }, steps };
+}
+
+/** `to`: the version that is still to be written. `doneAt`: the revision after the preview that has written it. */
+function judge(
+  { machine: { keys, leases } }: Port,
+  key: KeyText,
+  { newest, following, undone, wanted }: Chain,
+  { seen, requestBytes, writing }: Request,
+): { fate: Fate; to?: VersionRef; doneAt?: number } {
+  const { versions } = keys;
+  // A transaction cannot see that a missing key was created and deleted a moment before it. That deletion stands.
+  if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
+    return { fate: 'writtenSince', to: NO_VERSION };
+  const isSame = isEqual(versions, newest, wanted);
+  if (isLock(versions, key, undone) || isLock(versions, key, wanted)) return { fate: isSame ? 'same' : 'lock' };
+  const fate = !exists(versions, undone) ? 'returns' : exists(versions, wanted) ? 'changes' : 'goes';
+  const isAfterPreview = following !== NO_VERSION && versions.revision(following) > seen;
+  if (isAfterPreview && isEqual(versions, following, wanted) && !isEqual(versions, undone, wanted))
+    return { fate, doneAt: versions.revision(following) };
+  if (isSame) return { fate: 'same' };
+  if (newest !== undone) return { fate: 'writtenSince' };
+  if (exists(versions, wanted) && versions.hasLease(wanted) && leases.get(versions.lease(wanted)) === undefined)
+    return { fate: 'deadLease' };
+  return writeBytes(versions, key, wanted) + TRANSACTION_BYTES > requestBytes
+    ? { fate: 'tooLarge' }
+    : { fate, to: wanted };
+}
+
+function exists(versions: Versions, ref: VersionRef): boolean {
+  return ref !== NO_VERSION && !versions.isDeletion(ref);
+}
+
+function isEqual(versions: Versions, one: VersionRef, other: VersionRef): boolean {
+  if (!exists(versions, one) || !exists(versions, other)) return exists(versions, one) === exists(versions, other);
+  return (
+    versions.lease(one) === versions.lease(other) && Buffer.compare(versions.value(one), versions.value(other)) === 0
+  );
+}
+
+function isLock(versions: Versions, key: KeyText, ref: VersionRef): boolean {
+  if (!exists(versions, ref) || !versions.hasLease(ref)) return false;
+  return lockEndsOf(versions.lease(ref)).some((end) => key.endsWith(end));
+}
+
+/** The key is also in the comparison. */
+function writeBytes(versions: Versions, key: KeyText, to: VersionRef): number {
+  return WRITE_BYTES + 2 * key.length + (exists(versions, to) ? versions.valueBytes(to) : 0);
+}
+
+function writeOf(versions: Versions, key: KeyText, { newest, to }: Record<'newest' | 'to', VersionRef>) {
+  const modRevision = exists(versions, newest) ? versions.revision(newest) : 0;
+  if (!exists(versions, to)) return { key, modRevision, value: null, lease: null };
+  return { key, modRevision, value: Buffer.from(versions.value(to)).toString('base64'), lease: leaseOf(versions, to) };
+}
+
+/** A client may have made the same write by itself. Where no author is recorded, that cannot be told. */
+function byConsoles({ machine }: Port, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
+  return [...undoneAt].flatMap(([revision, keys]) => {
+    const stamp = machine.stamps.of(revision);
+    if (stamp !== null && authorIn(stamp.author)?.kind !== 'console') return [];
+    return { revision, keys, of: machine.history.byRevision.count(revision, revision, Infinity) };
+  });
+}

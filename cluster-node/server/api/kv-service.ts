@@ -1,0 +1,141 @@
+/**
+ * etcdserverpb.KV. Changes are replicated and answered once applied here. Reads wait until this node has applied all that
+ * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
+ */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { checkOperation, checkRange, checkTxn, isLarge } from '../../kv/check.ts';
+import type { Operation } from '../../kv/command.ts';
+import { etcdErrors } from '../../kv/errors.ts';
+import type { OperationResult } from '../../kv/execute.ts';
+import { decodePut } from '../../kv/put-request.ts';
+import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../../kv/transaction.ts';
+import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
+import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
+import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import type { NodePort } from './port.ts';
+import { proposePermitted } from './propose-permitted.ts';
+import { refuseWhileUpgrading } from './upgrading.ts';
+import { answerRange, answerTransaction } from './read-answer.ts';
+
+type ChangeCall = Call & { readonly requestBytes: number };
+type ResponseOf<K> = Extract<OperationResult, { kind: K; response: unknown }>['response'];
+
+export interface RequestLimits {
+  readonly maxTxnOps: number;
+  /** For a request that changes keys. */
+  readonly maxRequestBytes: number;
+}
+
+export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: RequestLimits): [string, UnaryMethod][] {
+  const headers = new Headers(port);
+
+  function observe(kind: 'write' | 'read', { counted }: Call): void {
+    if (counted.counts) port.observe(kind, performance.now() - counted.startedAtMs);
+  }
+
+  function change<T extends AnyResponse>(
+    operation: Operation,
+    call: ChangeCall,
+    responseIn: (result: OperationResult) => T,
+  ): Promise<T> {
+    if (call.requestBytes > maxRequestBytes) fail(etcdErrors.requestTooLarge);
+    const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkOperation(operation);
+    if (error) fail(error);
+    const logged: Operation = isLarge(operation, call.requestBytes) ? { ...operation, isLarge: true } : operation;
+    if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
+    return proposePermitted(port, logged, call).then((result) => {
+      const response = responseIn(result);
+      // The change has happened, so the error must not look like a refusal.
+      if (!call.keepAnswer(responseBytes(response))) fail(etcdErrors.timeout);
+      observe('write', call);
+      return headers.complete(response);
+    }, explain);
+  }
+
+  function read(
+    call: Call,
+    serializable: boolean,
+    makeAnswer: () => Answer | Promise<Answer>,
+  ): Answer | Promise<Answer> {
+    const observed = (answer: Answer) => {
+      observe('read', call);
+      return answer;
+    };
+    const answerNow = () => {
+      const answer = makeAnswer();
+      return answer instanceof Promise ? answer.then(observed) : observed(answer);
+    };
+    return serializable ? answerNow() : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, explain);
+  }
+
+  const range: UnaryMethod = (bytes, call) => {
+    const request = decodeRequest(pb.RangeRequest, bytes);
+    about(call, request.key);
+    const error = checkRange(request);
+    if (error) fail(error);
+    return read(call, request.serializable, () => {
+      call.caller.require((rights) => rights.mayRead(request));
+      return answerRange({ machine: port.machine, headers, call }, request);
+    });
+  };
+
+  const txn: UnaryMethod = (bytes, call) => {
+    const request = decodeRequest(pb.TxnRequest, bytes);
+    about(call, firstKeyOf(request));
+    call.counted.isWrite = !isReadOnly(request);
+    if (call.counted.isWrite) {
+      const changed = change({ kind: 'txn', request }, { ...call, requestBytes: bytes.length }, responseOf('txn'));
+      return changed.then((response) => encodeMessage(pb.TxnResponse, response));
+    }
+    const flaw = checkTxn(request, maxTxnOps);
+    if (flaw) fail(flaw);
+    return read(call, isSerializable(request), () => {
+      const error = call.caller.denial((rights) => rights.mayTransact(request));
+      if (error) fail(error);
+      return answerTransaction({ machine: port.machine, headers, call }, request);
+    });
+  };
+
+  return [
+    ['/etcdserverpb.KV/Range', range],
+    [
+      '/etcdserverpb.KV/Put',
+      unary({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
+        change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
+      ),
+    ],
+    [
+      '/etcdserverpb.KV/DeleteRange',
+      unary({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
+        change({ kind: 'deleteRange', request }, about(call, request.key), responseOf('deleteRange')),
+      ),
+    ],
+    ['/etcdserverpb.KV/Txn', txn],
+    [
+      '/etcdserverpb.KV/Compact',
+      unary({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) =>
+        change({ kind: 'compact', request }, call, responseOf('compact')),
+      ),
+    ],
+  ];
+}
+
+/** Counts the call under the key's prefix. */
+function about<C extends Call>(call: C, key: Uint8Array | undefined): C {
+  if (key !== undefined) call.counted.prefix = prefixOfKey(key);
+  return call;
+}
+
+function firstKeyOf({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
+  const first = (success[0] ?? failure[0])?.request?.value;
+  return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
+}
+
+function responseOf<K extends Operation['kind']>(kind: K): (result: OperationResult) => ResponseOf<K> {
+  return (result) => {
+    if (result.kind === 'error') fail(result.error);
+    if (result.kind !== kind) throw new Error(`a ${kind} was answered with the result of a ${result.kind}`);
+    return result.response as ResponseOf<K>;
+  };
+}

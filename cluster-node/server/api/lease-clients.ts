@@ -1,0 +1,25 @@
+/** Who was granted each lease, or renewed it last, through this node. That is not replicated, and not kept on disk. */
+import type { Client } from '../../shared/contract/clients/client-calls.ts';
+import { type InspectionAnswer, type InspectionRequest, leaseIdOf } from '../../shared/contract/clients/inspection.ts';
+import type { Lease } from '../../kv/leases.ts';
+import type { NodePort } from './port.ts';
+
+/** An entry ends with its lease. */
+const clients = new WeakMap<Lease, Client>();
+
+export function noteLeaseClient({ machine }: NodePort, id: bigint, client: Client): void {
+  const lease = machine.leases.get(id);
+  if (lease !== undefined) clients.set(lease, client);
+}
+
+export function leaseClients(
+  { machine }: NodePort,
+  request: InspectionRequest<'LeaseClients'>,
+): InspectionAnswer<'LeaseClients'> {
+  const known = request.leases.flatMap((id) => {
+    const lease = machine.leases.get(leaseIdOf(id));
+    const client = lease && clients.get(lease);
+    return client ? [{ lease: id, client }] : [];
+  });
+  return { known };
+}

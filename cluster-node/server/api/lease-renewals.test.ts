@@ -1,0 +1,57 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { Operation } from '../../kv/command.ts';
+import { Leases } from '../../kv/leases.ts';
+import { LeaseRenewals } from './lease-renewals.ts';
+import type { NodePort } from './port.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function renewalsOnHeldLog(port: object = {}) {
+  const proposed: unknown[] = [];
+  const decide: (() => void)[] = [];
+  const propose = ({ request }: Operation) =>
+    new Promise((resolve) => {
+      proposed.push(request);
+      decide.push(() => resolve({ kind: 'leaseRenew', response: { header: { revision: 1n }, seconds: [10, 20] } }));
+    });
+  return { proposed, decide, renewals: new LeaseRenewals({ propose, ...port } as unknown as NodePort) };
+}
+
+test('renewals that arrive during a proposal share the next, which starts as soon as that is decided', async () => {
+  const { proposed, decide, renewals } = renewalsOnHeldLog();
+  const answers = [1n, 2n, 3n, 2n].map((id) => renewals.renew(id));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(proposed).toEqual([[1n]]);
+  decide[0]?.();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(proposed).toEqual([[1n], [2n, 3n]]);
+  decide[1]?.();
+  expect((await Promise.all(answers)).map(({ seconds }) => seconds)).toEqual([10, 10, 20, 10]);
+});
+
+test('a proposal that is lost holds the next back for a tenth of a second only', async () => {
+  const { proposed, renewals } = renewalsOnHeldLog();
+  for (const id of [1n, 2n]) void renewals.renew(id);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(proposed).toEqual([[1n], [2n]]);
+});
+
+/** Lease 1 as this node sees it, and as the cluster has it. The numbers are slots of its last renewal. */
+test.each([
+  { what: 'of the restored state', here: 7, truly: 7, seconds: null },
+  { what: 'of a restored state that this node lacks so far', here: null, truly: 7, seconds: null },
+  { what: 'granted after the restore', here: 8, truly: 8, seconds: 10 },
+  { what: 'granted again under its old id while this node lags', here: 7, truly: 9, seconds: 10 },
+])('a lease $what is renewed for $seconds seconds', async ({ here, truly, seconds }) => {
+  const machine = { leases: new Leases(), revision: 1 };
+  const see = (renewedAt: number | null) => renewedAt && machine.leases.grant({ id: 1n, ttl: 10, renewedAt });
+  see(here);
+  const readBarrier = () => Promise.resolve().then(() => see(truly));
+  const { proposed, decide, renewals } = renewalsOnHeldLog({ takenBackTo: 7, machine, readBarrier });
+  const answer = renewals.renew(1n);
+  await vi.advanceTimersByTimeAsync(0);
+  decide[0]?.();
+  expect((await answer).seconds).toBe(seconds);
+  expect(proposed).toEqual(seconds === null ? [] : [[1n]]);
+});

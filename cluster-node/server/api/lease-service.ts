@@ -1,0 +1,171 @@
+/**
+ * etcdserverpb.Lease. Keys attached to a lease are deleted when it is revoked or expires. Locks and elections of etcd's
+ * clients are built on it.
+ */
+import { randomBytes } from 'node:crypto';
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { checkOperation } from '../../kv/check.ts';
+import type { Operation } from '../../kv/command.ts';
+import type { OperationResult } from '../../kv/execute.ts';
+import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
+import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
+import { tooManyRequests } from './grpc-frame.ts';
+import type { Call, UnaryMethod } from './grpc-server.ts';
+import { noteLeaseClient } from './lease-clients.ts';
+import { LeaseRenewals } from './lease-renewals.ts';
+import type { NodePort } from './port.ts';
+import { settled } from './settled.ts';
+import { proposePermitted } from './propose-permitted.ts';
+
+/** Approximate overhead per key in an answer, including the memory needed to build it. */
+const KEY_OVERHEAD_BYTES = 128;
+/** etcd's answer for a lease that does not exist. */
+const NO_LEASE_SECONDS = -1n;
+
+export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
+  const headers = new Headers(port);
+
+  async function change(operation: Operation, call: Call): Promise<OperationResult> {
+    const error = checkOperation(operation);
+    if (error) fail(error);
+    const result = await proposePermitted(port, operation, call).catch(explain);
+    return result.kind === 'error' ? fail(result.error) : result;
+  }
+
+  const grant = async ({ ID, TTL }: pb.LeaseGrantRequest, call: Call): Promise<pb.LeaseGrantResponse> => {
+    const shortest = BigInt(port.minLeaseSeconds);
+    const request = { ID: ID === 0n ? randomId() : ID, TTL: TTL < shortest ? shortest : TTL };
+    const result = await change({ kind: 'leaseGrant', request }, call);
+    if (result.kind !== 'leaseGrant') throw new Error(`a grant was answered with the result of a ${result.kind}`);
+    noteLeaseClient(port, request.ID, call.counted.who.client);
+    return headers.complete(result.response);
+  };
+
+  const revoke = async (request: pb.LeaseRevokeRequest, call: Call): Promise<pb.LeaseRevokeResponse> => {
+    const result = await change({ kind: 'leaseRevoke', request }, call);
+    if (result.kind !== 'leaseRevoke') throw new Error(`a revocation was answered with the result of a ${result.kind}`);
+    return headers.complete(result.response);
+  };
+
+  const timeToLive = async (
+    { ID, keys }: pb.LeaseTimeToLiveRequest,
+    call: Call,
+  ): Promise<pb.LeaseTimeToLiveResponse> => {
+    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+    await settled(port, call.timeoutMs);
+    const { leases } = port.machine;
+    call.caller.require((rights) => !keys || rights.mayReadLease(ID));
+    const lease = leases.get(ID);
+    const header = headers.now();
+    if (lease === undefined) return { header, ID, TTL: NO_LEASE_SECONDS, grantedTTL: 0n, keys: [] };
+    if (keys && !call.keepAnswer(lease.keyBytes + lease.keys.size * KEY_OVERHEAD_BYTES)) throw tooManyRequests();
+    const attached = keys ? leases.keysOf(ID).map((key) => Buffer.from(key, 'latin1')) : [];
+    const TTL = BigInt(port.leaseSecondsLeft(ID) ?? lease.ttl);
+    return { header, ID, TTL, grantedTTL: BigInt(lease.ttl), keys: attached };
+  };
+
+  const list = async (call: Call): Promise<pb.LeaseLeasesResponse> => {
+    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
+    await settled(port, call.timeoutMs);
+    const { leases } = port.machine;
+    call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
+    if (!call.keepAnswer(leases.size * 16)) throw tooManyRequests();
+    return { header: headers.now(), leases: Array.from(leases.all(), ({ id }) => ({ ID: id })) };
+  };
+
+  return [
+    [
+      '/etcdserverpb.Lease/LeaseGrant',
+      unary({ request: pb.LeaseGrantRequest, response: pb.LeaseGrantResponse }, grant),
+    ],
+    [
+      '/etcdserverpb.Lease/LeaseRevoke',
+      unary({ request: pb.LeaseRevokeRequest, response: pb.LeaseRevokeResponse }, revoke),
+    ],
+    [
+      '/etcdserverpb.Lease/LeaseTimeToLive',
+      unary({ request: pb.LeaseTimeToLiveRequest, response: pb.LeaseTimeToLiveResponse }, timeToLive),
+    ],
+    [
+      '/etcdserverpb.Lease/LeaseLeases',
+      unary({ request: pb.LeaseLeasesRequest, response: pb.LeaseLeasesResponse }, (_, call) => list(call)),
+    ],
+  ];
+}
+
+/** Positive, as etcd chooses them. */
+function randomId(): bigint {
+  return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
+}
+
+export function keepAliveMethods(port: NodePort): [string, ConversationMethod][] {
+  const headers = new Headers(port);
+  const patient = new LeaseRenewals(port);
+  const impatient = new LeaseRenewals(port, { isPatient: false });
+  const keepAlive: ConversationMethod = (speaker) =>
+    new KeepAliveStream({ port, speaker, headers, renewals: speaker.caller.isPatient ? patient : impatient });
+  return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
+}
+
+interface KeepAliveParts {
+  readonly port: NodePort;
+  readonly speaker: Speaker;
+  readonly headers: Headers;
+  readonly renewals: LeaseRenewals;
+}
+
+/** Approximate memory of a renewal in progress. */
+const RENEWAL_BYTES = 512;
+
+class KeepAliveStream implements Conversation {
+  readonly #parts: KeepAliveParts;
+  #underWay = 0;
+  #hasEnded = false;
+
+  constructor(parts: KeepAliveParts) {
+    this.#parts = parts;
+  }
+
+  onMessage(bytes: Uint8Array): void {
+    const { port, speaker, renewals } = this.#parts;
+    const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
+    speaker.caller.require((rights) => rights.mayWriteLease(ID));
+    if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
+    noteLeaseClient(port, ID, speaker.counted.who.client);
+    this.#underWay += 1;
+    const askedAtMs = performance.now();
+    void renewals
+      .renew(ID)
+      .catch(explain)
+      .then(
+        ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
+        (error: unknown) => speaker.fail(error),
+      );
+  }
+
+  onEnd(): void {
+    this.#hasEnded = true;
+    if (this.#underWay === 0) this.#parts.speaker.end();
+  }
+
+  onClose(): void {}
+
+  #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
+    const { speaker, headers } = this.#parts;
+    if (!speaker.isOpen) return;
+    speaker.room.give(RENEWAL_BYTES);
+    this.#underWay -= 1;
+    speaker.counted.answered(null);
+    speaker.say(encodeMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }));
+    if (this.#hasEnded && this.#underWay === 0) speaker.end();
+  }
+}
+
+/**
+ * A lease counts from its renewal, but its holder counts from the answer, so the whole seconds in between are
+ * subtracted. 0: no such lease.
+ */
+function leftOf(seconds: number | null, askedAtMs: number): number {
+  return Math.max(0, (seconds ?? 0) - Math.floor((performance.now() - askedAtMs) / 1000));
+}

@@ -1,0 +1,266 @@
+/**
+ * etcd's recipe for locks and elections (client/v3/concurrency), carried out by the node for clients that use the lock
+ * and election services. Each client puts a key below the lock's name, attached to a lease. The key that was created
+ * first holds the lock, and each waiter watches the key before its own.
+ */
+import { randomBytes } from 'node:crypto';
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
+import type { Operation } from '../../kv/command.ts';
+import { etcdErrors, grpcCode } from '../../kv/errors.ts';
+import type { KeyRange } from '../../kv/store.ts';
+import type { Watcher } from '../../kv/watches.ts';
+import type { Caller } from './caller.ts';
+import { explain, fail } from './calls.ts';
+import type { NodePort } from './port.ts';
+import { proposePermitted } from './propose-permitted.ts';
+
+const PROPOSAL_MS = 7000;
+/** Length of the lease for a client that supplied none. Nobody renews it. */
+const OWN_LEASE_SECONDS = 60n;
+
+export interface Waiter {
+  readonly key: Uint8Array;
+  readonly createRevision: bigint;
+  readonly lease: bigint;
+}
+
+/** Acts for one call, with its caller's permissions. */
+export class LockQueue {
+  readonly #port: NodePort;
+  readonly #isPatient: boolean;
+  readonly #user: string | undefined;
+  readonly #author: AuthorText;
+  readonly #mostBytes: number;
+
+  /** Throws GrpcError for an invalid token. */
+  constructor(
+    port: NodePort,
+    caller: Pick<Caller, 'user' | 'author' | 'isPatient'>,
+    maxRequestBytes = DEFAULT_REQUEST_BYTES,
+  ) {
+    this.#port = port;
+    this.#user = caller.user();
+    this.#author = caller.author();
+    this.#isPatient = caller.isPatient;
+    // Nodes of every release must be able to execute a lock or an election.
+    this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_REQUEST_BYTES);
+  }
+
+  /**
+   * Resolves once the caller's place is first in the queue. An abort gives up the place if it is still waiting. A lease
+   * that already has a place keeps it, with the new `value` if there is one. Throws GrpcError.
+   */
+  async enter(
+    { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
+    signal: AbortSignal,
+  ): Promise<Waiter> {
+    const under = lease === 0n ? await this.#grant() : lease;
+    const key = Buffer.concat([prefixOf(name), Buffer.from(under.toString(16))]);
+    const put = pb.PutRequest.fromPartial({ key, lease: under, ...(value && { value }) });
+    const { succeeded, header, responses } = await this.txn({
+      compare: [createdAt(key, 0n)],
+      success: [{ request: { $case: 'requestPut', value: put } }],
+      failure: [{ request: { $case: 'requestRange', value: pb.RangeRequest.fromPartial({ key }) } }],
+    });
+    const found = responses[0]?.response;
+    const known = found?.$case === 'responseRange' ? found.value.kvs[0] : undefined;
+    const createRevision = succeeded ? (header?.revision ?? 0n) : (known?.createRevision ?? 0n);
+    const place = { key, createRevision, lease: under };
+    try {
+      if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
+      const hasWaited = await this.#waitForTurn(name, createRevision, signal);
+      // A lagging node may see the caller's turn come although the lease has since ended and another client holds the
+      // lock.
+      if (hasWaited) await this.catchUp();
+      signal.throwIfAborted();
+    } catch (error) {
+      // Nobody can repeat a call whose lease was granted here.
+      await (lease === 0n ? this.leave(place) : this.#stopWaiting(name, place)).catch(() => undefined);
+      throw error;
+    }
+    if (this.#range({ key }).every((one) => one.createRevision !== createRevision))
+      fail({ code: 2, message: 'mutex: session is expired' });
+    return place;
+  }
+
+  /** Changes the value of a place that is still held. Throws GrpcError. */
+  async proclaim({ key, createRevision, lease }: Waiter, value: Uint8Array): Promise<void> {
+    const { succeeded } = await this.txn({
+      compare: [createdAt(key, createRevision)],
+      success: [{ request: { $case: 'requestPut', value: pb.PutRequest.fromPartial({ key, value, lease }) } }],
+      failure: [],
+    });
+    if (!succeeded) fail({ code: grpcCode.unknown, message: 'election: not leader' });
+  }
+
+  /** Whether the place was still held. */
+  async leave({ key, createRevision }: Pick<Waiter, 'key' | 'createRevision'>): Promise<boolean> {
+    const { succeeded } = await this.txn(deletionOf(key, createRevision));
+    return succeeded;
+  }
+
+  /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
+  catchUp(): Promise<void> {
+    return this.#port.readBarrier(PROPOSAL_MS, { isPatient: this.#isPatient }).catch(explain);
+  }
+
+  /** The holder's key, according to this node's state; null: there is none. */
+  first(name: Uint8Array): KeyValue | null {
+    const [first = null] = this.#range({
+      ...rangeBelow(name),
+      limit: 1n,
+      sortTarget: pb.RangeRequest_SortTarget.CREATE,
+      sortOrder: pb.RangeRequest_SortOrder.ASCEND,
+    });
+    return first;
+  }
+
+  /** Calls back after changes below the name, until the returned function is called. */
+  watch(name: Uint8Array, onChange: () => void): () => void {
+    return this.#watch(rangeBelow(name), onChange);
+  }
+
+  async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
+    if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) fail(etcdErrors.requestTooLarge);
+    const result = await this.#propose({ kind: 'txn', request }).catch(explain);
+    // etcd passes on only the message of an error from its store.
+    if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
+    if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
+    return result.response;
+  }
+
+  /**
+   * A place that is first in the queue is kept: the client may have repeated its call at another node, and hold the
+   * lock by now.
+   */
+  async #stopWaiting(name: Uint8Array, { key, createRevision }: Waiter): Promise<void> {
+    const noneIsEarlier = pb.Compare.fromPartial({
+      ...rangeBelow(name),
+      result: pb.Compare_CompareResult.GREATER,
+      target: pb.Compare_CompareTarget.CREATE,
+      targetUnion: { $case: 'createRevision', value: createRevision - 1n },
+    });
+    await this.txn({
+      compare: [noneIsEarlier],
+      success: [],
+      failure: [{ request: { $case: 'requestTxn', value: deletionOf(key, createRevision) } }],
+    });
+  }
+
+  #propose(operation: Operation) {
+    const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
+    return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS });
+  }
+
+  async #grant(): Promise<bigint> {
+    const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
+    const request = { ID, TTL: OWN_LEASE_SECONDS };
+    const result = await this.#propose({ kind: 'leaseGrant', request }).catch(explain);
+    if (result.kind === 'error') fail(result.error);
+    return ID;
+  }
+
+  /** False: nobody was ahead. */
+  async #waitForTurn(name: Uint8Array, createRevision: bigint, signal: AbortSignal): Promise<boolean> {
+    for (let hasWaited = false; ; hasWaited = true) {
+      signal.throwIfAborted();
+      const before = this.#before(name, createRevision);
+      if (before === null) return hasWaited;
+      await this.#deletion(before.key, signal);
+    }
+  }
+
+  /** The key just before this one in the queue. */
+  #before(name: Uint8Array, createRevision: bigint): KeyValue | null {
+    const [last = null] = this.#range({
+      ...rangeBelow(name),
+      limit: 1n,
+      sortTarget: pb.RangeRequest_SortTarget.CREATE,
+      sortOrder: pb.RangeRequest_SortOrder.DESCEND,
+      maxCreateRevision: createRevision - 1n,
+    });
+    return last;
+  }
+
+  #range(request: Partial<pb.RangeRequest>): readonly KeyValue[] {
+    const { machine } = this.#port;
+    const whole = pb.RangeRequest.fromPartial(request);
+    const denial = machine.admin.denial(this.#user ?? '', (rights) => rights.mayRead(whole));
+    if (denial) fail(denial);
+    const result = machine.range(whole);
+    return result.kind === 'error' ? fail(result.error) : result.response.kvs;
+  }
+
+  /** Resolves when the key changes next, or when nobody waits any more. */
+  #deletion(key: Uint8Array, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        stop();
+        signal.removeEventListener('abort', end);
+        resolve();
+      };
+      const stop = this.#watch({ key, rangeEnd: new Uint8Array(0) }, end);
+      signal.addEventListener('abort', end);
+      // The key may have been deleted before the watch began.
+      if (signal.aborted || this.#range({ key }).length === 0) end();
+    });
+  }
+
+  #watch(range: KeyRange, onChange: () => void): () => void {
+    const { watches } = this.#port;
+    let isStopped = false;
+    // The machine may have been replaced since the last time.
+    const begin = () => watches.add(watcher, this.#port.machine.revision + 1);
+    const watcher: Watcher = {
+      range,
+      hasRoom: true,
+      tell: () => {
+        // Watchers must not be added or removed while they are being notified.
+        queueMicrotask(onChange);
+        return true;
+      },
+      onInStep: () => undefined,
+      onLost: () =>
+        queueMicrotask(() => {
+          if (isStopped) return;
+          begin();
+          onChange();
+        }),
+    };
+    begin();
+    return () => {
+      isStopped = true;
+      watches.remove(watcher);
+    };
+  }
+}
+
+function createdAt(key: Uint8Array, createRevision: bigint): pb.Compare {
+  return pb.Compare.fromPartial({
+    key,
+    result: pb.Compare_CompareResult.EQUAL,
+    target: pb.Compare_CompareTarget.CREATE,
+    targetUnion: { $case: 'createRevision', value: createRevision },
+  });
+}
+
+function deletionOf(key: Uint8Array, createRevision: bigint): pb.TxnRequest {
+  return {
+    compare: [createdAt(key, createRevision)],
+    success: [{ request: { $case: 'requestDeleteRange', value: pb.DeleteRangeRequest.fromPartial({ key }) } }],
+    failure: [],
+  };
+}
+
+function prefixOf(name: Uint8Array): Buffer {
+  return Buffer.concat([name, Buffer.from('/')]);
+}
+
+/** "0" follows "/". */
+function rangeBelow(name: Uint8Array): KeyRange {
+  return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from('0')]) };
+}

@@ -1,0 +1,116 @@
+/**
+ * v3lockpb.Lock and v3electionpb.Election: locks and elections as services, for client libraries that do not implement
+ * them on the client.
+ */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import * as election from '../../shared/contract/etcd/election.ts';
+import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import * as lock from '../../shared/contract/etcd/lock.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { grpcCode } from '../../kv/errors.ts';
+import type { Caller } from './caller.ts';
+import { fail, Headers } from './calls.ts';
+import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import { LockQueue } from './lock-queue.ts';
+import { oneRequest, patient } from './patient-call.ts';
+import type { NodePort } from './port.ts';
+
+const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
+
+type QueueOf = (caller: Caller) => LockQueue;
+
+export function lockMethods(port: NodePort, maxRequestBytes: number): [string, ConversationMethod][] {
+  const headers = new Headers(port);
+  const queueOf: QueueOf = (caller) => new LockQueue(port, caller, maxRequestBytes);
+  return [
+    [
+      '/v3lockpb.Lock/Lock',
+      patient({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, caller, signal) => {
+        const { key } = await queueOf(caller).enter({ name, lease }, signal);
+        return { header: headers.now(), key };
+      }),
+    ],
+    [
+      '/v3lockpb.Lock/Unlock',
+      patient({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, caller) => {
+        const value = pb.DeleteRangeRequest.fromPartial({ key });
+        await queueOf(caller).txn({
+          compare: [],
+          success: [{ request: { $case: 'requestDeleteRange', value } }],
+          failure: [],
+        });
+        return { header: headers.now() };
+      }),
+    ],
+    ...electionMethods(headers, queueOf),
+  ];
+}
+
+function electionMethods(headers: Headers, queueOf: QueueOf): [string, ConversationMethod][] {
+  return [
+    [
+      '/v3electionpb.Election/Campaign',
+      patient(
+        { request: election.CampaignRequest, response: election.CampaignResponse },
+        async ({ name, lease, value }, caller, signal) => {
+          const place = await queueOf(caller).enter({ name, lease, value }, signal);
+          const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
+          return { header: headers.now(), leader };
+        },
+      ),
+    ],
+    [
+      '/v3electionpb.Election/Proclaim',
+      patient(
+        { request: election.ProclaimRequest, response: election.ProclaimResponse },
+        async ({ leader, value }, caller) => {
+          const { key, rev, lease } = leader ?? fail(LEADER_MISSING);
+          await queueOf(caller).proclaim({ key, createRevision: rev, lease }, value);
+          return { header: headers.now() };
+        },
+      ),
+    ],
+    [
+      '/v3electionpb.Election/Leader',
+      patient({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, caller) => {
+        await queueOf(caller).catchUp();
+        const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
+        return { header: headers.now(), kv };
+      }),
+    ],
+    [
+      '/v3electionpb.Election/Resign',
+      patient({ request: election.ResignRequest, response: election.ResignResponse }, async ({ leader }, caller) => {
+        const { key, rev } = leader ?? fail(LEADER_MISSING);
+        await queueOf(caller).leave({ key, createRevision: rev });
+        return { header: headers.now() };
+      }),
+    ],
+    ['/v3electionpb.Election/Observe', (speaker) => observation(speaker, headers, queueOf)],
+  ];
+}
+
+/** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
+function observation(speaker: Speaker, headers: Headers, queueOf: QueueOf): Conversation {
+  let stop = (): void => {};
+  let toldRevision = 0n;
+  const tell = (kv: KeyValue | null) => {
+    if (kv === null || !speaker.isOpen || kv.modRevision === toldRevision) return;
+    toldRevision = kv.modRevision;
+    speaker.say(encodeMessage(election.LeaderResponse, { header: headers.now(), kv }));
+  };
+  const begin = (bytes: Uint8Array) => {
+    const { name } = election.LeaderRequest.decode(bytes);
+    const queue = queueOf(speaker.caller);
+    const look = () => {
+      try {
+        tell(queue.first(name));
+      } catch (error) {
+        speaker.fail(error);
+      }
+    };
+    stop = queue.watch(name, look);
+    look();
+  };
+  return { ...oneRequest(speaker, begin), onClose: () => stop() };
+}

@@ -1,0 +1,262 @@
+/**
+ * The etcd API as JSON over plain HTTP, for clients that speak no gRPC: the calls of etcd's gateway below /v3/, with fields named as in the
+ * protocol files, bytes in base64 and 64-bit numbers as strings. Each call is the gRPC call of the same name, with the same limits.
+ */
+import { etcdErrors, grpcCode } from '../../../kv/errors.ts';
+import type { CountedCall } from '../../../monitoring/metrics/clients/counted-call.ts';
+import { ByteAccount, type ByteBudget } from '../byte-budget.ts';
+import type { BeginCall } from '../call-counting.ts';
+import type { Caller, CallerOf } from '../caller.ts';
+import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
+import { noRoom } from '../grpc-conversation.ts';
+import { GrpcError, statusOf, tooManyRequests } from '../grpc-frame.ts';
+import { type Answer, type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
+import type { RequestHeaders } from '../http2/header-decoder.ts';
+import { LongAnswer } from '../long-answer.ts';
+import { JSON_TYPE, type PlainAnswer, type PlainRequest, TOO_LARGE } from './exchange.ts';
+import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
+import { parseJson, splitObjects } from './gateway-json.ts';
+import { asConversation } from './gateway-stream.ts';
+
+/** An answer exists as protobuf, as an object and as text. */
+const COPIES = 4;
+const UNSENT_BYTES = 256;
+/** A header with this prefix stands for gRPC's metadata of the remaining name. */
+const METADATA = /^grpc-metadata-/;
+
+export interface GatewayParts {
+  readonly service: Pick<
+    GrpcService,
+    'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
+  >;
+  readonly callerOf: CallerOf;
+  readonly beginCall: BeginCall;
+  readonly budget: ByteBudget;
+  readonly lasting: ByteBudget;
+}
+
+/** False: there is no such call. */
+export function answerGateway(parts: GatewayParts, request: PlainRequest, answer: PlainAnswer): boolean {
+  const call = gatewayCalls.get(request.path);
+  if (call === undefined) return false;
+  if (request.method !== 'POST') {
+    answer.whole(405, 'text/plain; charset=utf-8', Buffer.from('Method Not Allowed\n'));
+    return true;
+  }
+  const { room } = answer;
+  const { headers, caller, counted } = beginCall(parts, call, request.headers);
+  answer.onClose = () => counted.closed();
+  try {
+    if (!room.take(COPIES * request.body.length)) throw tooManyRequests();
+    const { service } = parts;
+    const refusal = service.refuse(headers);
+    if (refusal) throw new GrpcError(refusal.code, refusal.message);
+    const messages = messagesIn(call, request.body);
+    for (const { length } of messages) counted.received(length);
+    const asked = { call, messages, headers, caller, counted, answer, room, parts };
+    const method = service.methods.get(call.rpc);
+    const streaming = service.streams.get(call.rpc);
+    const conversing = streaming ? asConversation(streaming) : service.conversations.get(call.rpc);
+    if (method !== undefined) answerOnce({ ...asked, method });
+    else if (conversing !== undefined) converse({ ...asked, method: conversing });
+    else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
+  } catch (error) {
+    fail({ answer, counted }, error);
+  }
+  return true;
+}
+
+/** Counts a request whose body was refused with this HTTP status before the gateway saw it. Returns its answer. */
+export function refuseBody(
+  parts: GatewayParts,
+  request: Pick<PlainRequest, 'path' | 'headers'>,
+  status: number,
+): Buffer {
+  const call = gatewayCalls.get(request.path);
+  const error = status === TOO_LARGE ? etcdErrors.requestTooLarge : etcdErrors.tooManyRequests;
+  if (call !== undefined) beginCall(parts, call, request.headers).counted.failed(error);
+  return Buffer.from(JSON.stringify(bodyOf(new GrpcError(error.code, error.message))));
+}
+
+function beginCall(parts: GatewayParts, call: GatewayCall, given: RequestHeaders) {
+  const headers = new Map([...given].map(([name, value]) => [name.replace(METADATA, ''), value]));
+  const caller = parts.callerOf(headers);
+  return { headers, caller, counted: parts.beginCall(call.rpc, headers, caller) };
+}
+
+type Messages = readonly [Uint8Array, ...Uint8Array[]];
+
+interface Answering<Method> {
+  readonly call: GatewayCall;
+  readonly method: Method;
+  readonly messages: Messages;
+  readonly headers: RequestHeaders;
+  readonly caller: Caller;
+  readonly counted: CountedCall;
+  readonly answer: PlainAnswer;
+  readonly room: ByteAccount;
+  readonly parts: GatewayParts;
+}
+
+function answerOnce({ call, method, messages, caller, counted, answer, room, parts }: Answering<UnaryMethod>): void {
+  const timeoutMs = longestMsOf(call.rpc, parts.service.limits);
+  const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
+  const send = (response: Answer) => {
+    if (response instanceof LongAnswer) sendInPieces({ answer, counted }, response);
+    else if (answer.isOpen) succeed({ call, answer, counted }, response);
+  };
+  const response = method(messages[0], { caller, counted, timeoutMs, keepAnswer });
+  if (response instanceof Promise) response.then(send).catch((error: unknown) => fail({ answer, counted }, error));
+  else send(response);
+}
+
+function sendInPieces({ answer, counted }: Answerable, long: LongAnswer): void {
+  if (!answer.isOpen) return long.close();
+  answer.onDrained = () => long.onDrained();
+  answer.onClose = () => {
+    counted.closed();
+    long.close();
+  };
+  answer.begin(200, JSON_TYPE);
+  counted.sent(long.bytes);
+  const end = (count: () => void) => {
+    count();
+    answer.end();
+  };
+  long.send('json', {
+    write: (piece) => answer.write(piece),
+    end: () => end(() => counted.succeeded()),
+    // The status has been sent. The client sees that the text is incomplete.
+    fail: (error) => end(() => counted.failed(statusOf(error))),
+  });
+}
+
+/**
+ * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
+ * call.
+ */
+function converse(asked: Answering<ConversationMethod>): void {
+  const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
+  const lastingRoom = new ByteAccount(parts.lasting);
+  const { openConversations } = parts.service;
+  let hasBegun = false;
+  let isEnded = false;
+  const begin = () => {
+    if (!hasBegun) answer.begin(200, JSON_TYPE);
+    hasBegun = true;
+  };
+  const speaker: Speaker & { unsentBytes: number } = {
+    get isOpen() {
+      return answer.isOpen && !isEnded;
+    },
+    caller,
+    counted,
+    unsentBytes: 0,
+    room,
+    lastingRoom,
+    hasRoomFor: (messages, bytes) => room.has(COPIES * (bytes + messages * UNSENT_BYTES)),
+    say: (message, tail) => {
+      if (!speaker.isOpen) return;
+      const response = tail === undefined ? message : Buffer.concat([message, tail]);
+      if (call.hasOneAnswer) {
+        isEnded = true;
+        return succeed(asked, response);
+      }
+      begin();
+      const text = Buffer.from(`${JSON.stringify({ result: call.read(response) })}\n`);
+      if (!room.take(text.length + UNSENT_BYTES)) return speaker.fail(noRoom());
+      speaker.unsentBytes += text.length + UNSENT_BYTES;
+      counted.sent(response.length);
+      answer.write(text);
+    },
+    end: () => {
+      if (!speaker.isOpen) return;
+      begin();
+      isEnded = true;
+      counted.succeeded();
+      answer.end();
+    },
+    fail: (error) => {
+      if (!speaker.isOpen) return;
+      isEnded = true;
+      if (!hasBegun) return fail(asked, error);
+      counted.failed(statusOf(error));
+      answer.write(Buffer.from(`${JSON.stringify({ error: bodyOf(error) })}\n`));
+      answer.end();
+    },
+  };
+  const conversation = method(speaker);
+  answer.onDrained = () => {
+    room.give(speaker.unsentBytes);
+    speaker.unsentBytes = 0;
+    if (speaker.isOpen) conversation.onDrained?.();
+  };
+  answer.onClose = () => {
+    counted.closed();
+    openConversations.delete(speaker);
+    conversation.onClose();
+    lastingRoom.close();
+  };
+  openConversations.add(speaker, headers);
+  // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
+  answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
+  // A renewal that fails must have an error's status: clients take an answer without a time for a lost lease.
+  if (answer.isLasting && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
+  try {
+    for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
+    conversation.onEnd();
+  } catch (error) {
+    speaker.fail(error);
+  }
+}
+
+function messagesIn(call: GatewayCall, body: Buffer): Messages {
+  try {
+    const text = body.toString().trim() || '{}';
+    const [first = text, ...more] = call.takesMany ? splitObjects(text) : [];
+    const write = (json: string) => call.write(parseJson(json));
+    return [write(first), ...more.map(write)];
+  } catch (cause) {
+    throw new GrpcError(grpcCode.invalidArgument, (cause as Error).message, { cause });
+  }
+}
+
+type Answerable = Pick<Answering<never>, 'answer' | 'counted'>;
+
+function succeed({ call, answer, counted }: Answerable & { readonly call: GatewayCall }, response: Uint8Array): void {
+  const text = Buffer.from(JSON.stringify(call.read(response)));
+  counted.sent(response.length);
+  counted.succeeded();
+  answer.whole(200, JSON_TYPE, text);
+}
+
+function fail({ answer, counted }: Answerable, error: unknown): void {
+  if (!answer.isOpen) return;
+  counted.failed(statusOf(error));
+  const body = bodyOf(error);
+  answer.whole(httpStatusOf(body.code), JSON_TYPE, Buffer.from(JSON.stringify(body)));
+}
+
+/** `error` and `message` are the same: old clients read the one, new ones the other. */
+function bodyOf(error: unknown): { readonly error: string; readonly message: string; readonly code: number } {
+  const { code, message } = statusOf(error);
+  return { error: message, message, code };
+}
+
+/** As grpc-gateway maps gRPC's codes. */
+function httpStatusOf(code: number): number {
+  const statuses: Readonly<Record<number, number>> = {
+    [grpcCode.cancelled]: 408,
+    [grpcCode.invalidArgument]: 400,
+    [grpcCode.deadlineExceeded]: 504,
+    [grpcCode.unauthenticated]: 401,
+    [grpcCode.permissionDenied]: 403,
+    [grpcCode.notFound]: 404,
+    [grpcCode.resourceExhausted]: 429,
+    [grpcCode.failedPrecondition]: 400,
+    [grpcCode.outOfRange]: 400,
+    [grpcCode.unimplemented]: 501,
+    [grpcCode.unavailable]: 503,
+  };
+  return statuses[code] ?? 500;
+}

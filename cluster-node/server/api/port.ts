@@ -1,0 +1,115 @@
+/**
+ * What the client API needs from the node. `cluster-node/main/node.ts` implements it over the real core; tests of the API
+ * may implement it over a single machine.
+ */
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
+import type { ChangeOutcome } from '../../shared/contract/calls/member-call.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { AuthorText } from '../../shared/contract/clients/stamp.ts';
+import type { Operation } from '../../kv/command.ts';
+import type { OperationResult } from '../../kv/execute.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { Watches } from '../../kv/watches.ts';
+import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
+
+export class NodeUnavailableError extends Error {
+  override readonly name = 'NodeUnavailableError';
+  readonly reason: 'busy' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
+  /** False when the operation was certainly not proposed; true when it may still be applied. */
+  readonly mayHaveHappened: boolean;
+  constructor(reason: NodeUnavailableError['reason'], mayHaveHappened: boolean) {
+    super(`the node cannot answer now: ${reason}`);
+    this.reason = reason;
+    this.mayHaveHappened = mayHaveHappened;
+  }
+}
+
+/** The state at one slot, which can be read while the node keeps running. Holds memory until it is read or closed. */
+export interface SnapshotSource {
+  readonly slot: Slot;
+  readonly revision: number;
+  /**
+   * A snapshot file (storage/snapshot-file.ts) in pieces of about 256 KiB. Most pieces are empty, because each step
+   * does only a little work.
+   */
+  readonly bytes: Iterable<Uint8Array>;
+  /** May be called at any time, and more than once. */
+  readonly close: () => void;
+}
+
+/** bcrypt. Both reject with NodeUnavailableError while too many wait. */
+export interface Passwords {
+  hash(password: string): Promise<string>;
+  matches(password: string, hash: string): Promise<boolean>;
+}
+
+/** On whose behalf the node writes or reads. It is left out for the node's own requests. */
+export interface Requester {
+  readonly user?: string | undefined;
+  /** Needed for operations that change keys. */
+  readonly author?: AuthorText;
+  /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
+  readonly isPatient: boolean;
+}
+
+export interface NodePort {
+  readonly clusterId: string;
+  /** From 1; see contract/generation.ts. */
+  readonly generation: number;
+  /** Leases that were last renewed up to this slot are left to expire; see contract/generation.ts. 0: none. */
+  readonly takenBackTo: Slot;
+  readonly self: MemberAddress;
+  readonly members: readonly Member[];
+  readonly nextMemberSlot: MemberSlot;
+  /** True for this node itself. */
+  isConnected(member: MemberSlot): boolean;
+  /** Asks the leader, wherever it is. */
+  changeMembers(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome>;
+  readonly machine: KeyValueMachine;
+  /** Watchers of keys. They stay when the machine is replaced. */
+  readonly watches: Watches;
+  readonly passwords: Passwords;
+  /** The release that the member ran when it last connected to this node; null if it never has. */
+  releaseOf(member: MemberSlot): PeerRelease | null;
+  /** Whether this node knows that the cluster has executed a large write (machine/check.ts). */
+  readonly hasLargeWrites: boolean;
+  /** The minimum duration of a lease. */
+  readonly minLeaseSeconds: number;
+  /** Whole seconds; null: unknown yet. If another node leads, the lease may end sooner. */
+  leaseSecondsLeft(id: bigint): number | null;
+  /** The ballot that this node follows or leads under; 0: none. */
+  readonly leaderBallot: Ballot;
+  /** This node's data is not the cluster's, or may not be, so it serves no clients. */
+  readonly isShut: boolean;
+  /**
+   * null: a call may begin now. Otherwise it waits for this, a few seconds at most, while the node is compared with the
+   * others. Rejects with NodeUnavailableError.
+   */
+  admission(): Promise<void> | null;
+  /**
+   * Replicates the operation and gives its result once it is applied on this node: exactly once, however often the
+   * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
+   * by 100 ms or one tick of the node.
+   */
+  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
+  /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
+  readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
+  status(): {
+    readonly believedLeader: MemberSlot;
+    readonly decidedUpTo: Slot;
+    readonly appliedUpTo: Slot;
+  };
+  /** `failed`: it certainly did not happen; `unknown`: it may still happen. */
+  handOver(to: MemberSlot, timeoutMs: number): Promise<'transferred' | 'notLeader' | 'failed' | 'unknown'>;
+  /** Problems of every member that this node knows of: a full disk, or a state that differs from the majority's. */
+  troubles(): readonly { readonly nodeId: string; readonly noSpace: boolean; readonly corrupt: boolean }[];
+  /** The state as this node has applied it now. */
+  snapshot(): SnapshotSource;
+  /** The node's figures as Prometheus' text. */
+  metrics(): string;
+  readonly meter: ClientMeter;
+  /** Counts an acknowledged write or an answered read of keys. */
+  observe(kind: 'write' | 'read', latencyMs: number): void;
+}

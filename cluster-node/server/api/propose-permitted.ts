@@ -1,0 +1,39 @@
+/**
+ * Keeps a change out of the log if its user may not make it, or if it would take too long. The machine checks the
+ * permissions again when the change is decided.
+ */
+import type { Operation } from '../../kv/command.ts';
+import type { EtcdError } from '../../kv/errors.ts';
+import type { OperationResult } from '../../kv/execute.ts';
+import type { Caller } from './caller.ts';
+import { runSteps } from './later-steps.ts';
+import type { NodePort } from './port.ts';
+
+/** Like `NodePort.propose`. Throws GrpcError for an invalid token. */
+export function proposePermitted(
+  port: NodePort,
+  operation: Operation,
+  { caller, timeoutMs }: { caller: Pick<Caller, 'user' | 'author' | 'isPatient'>; timeoutMs: number },
+): Promise<OperationResult> {
+  const propose = (user: string | undefined): Promise<OperationResult> => {
+    const by = { user, author: caller.author(), isPatient: caller.isPatient };
+    if (operation.kind !== 'txn') return port.propose(operation, timeoutMs, by);
+    const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
+      refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
+    const checked = runSteps(port.machine.checkWork(operation.request));
+    return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
+  };
+  const user = caller.user();
+  // A compaction without a user passes as the leader's own, so this node must be sure that there are no users.
+  const isDoubtful = user === undefined ? operation.kind === 'compact' : denialOf(port, operation, user) !== null;
+  if (!isDoubtful) return propose(user);
+  return port.readBarrier(timeoutMs, caller).then(() => {
+    const known = caller.user();
+    const error = denialOf(port, operation, known ?? '');
+    return error ? { kind: 'error', error } : propose(known);
+  });
+}
+
+function denialOf({ machine }: NodePort, operation: Operation, user: string) {
+  return machine.admin.denial(user, (rights) => rights.mayExecute(operation));
+}

@@ -1,0 +1,224 @@
+/** Makes the answer to a Range, or to a transaction that only reads: whole if it is small, and otherwise in pieces. */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import {
+  type RangeRequest,
+  RangeResponse,
+  type ResponseHeader,
+  type ResponseOp,
+  type TxnRequest,
+  TxnResponse,
+} from '../../shared/contract/etcd/rpc.ts';
+import { etcdErrors, grpcCode } from '../../kv/errors.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import { pairsBytes, pairsOf, revisionHeader } from '../../kv/range.ts';
+import type { RangeRead, Read, Reading, ReadSteps } from '../../kv/reading.ts';
+import { STEP, type Steps } from '../../kv/steps.ts';
+import type { VersionRef } from '../../kv/versions.ts';
+import { fail, type Headers } from './calls.ts';
+import type { Answer, Call } from './grpc-server.ts';
+import { runSteps } from './later-steps.ts';
+import { LongAnswer } from './long-answer.ts';
+import { fieldHead, PairEncoder } from '../../kv/pair-encoding.ts';
+
+/** A piece ends with the pair that fills it to this size. */
+const PIECE_BYTES = 128 * 1024;
+/** In one step. Each pair takes several times as long as finding it did. */
+const PAIRS_MEASURED = STEP / 8;
+/** What gRPC's libraries can receive, and etcd's limit. */
+const MAX_ANSWER_BYTES = 2 ** 31 - 1;
+/** A client that reads very slowly must not make the store grow without end. */
+const HOLDS_BACK_MS = 5 * 60_000;
+/** Memory for each version that a read names, with the copy for sorting. */
+const REF_BYTES = 16;
+/** Upper bound on an answer, nested or not, besides its pairs. */
+const RESPONSE_BYTES = 64;
+/** Numbers of protobuf fields: TxnResponse.responses, and the cases of ResponseOp. */
+const RESPONSES = 3;
+const OP = { range: 1, txn: 4 };
+
+interface ReadParts {
+  readonly machine: KeyValueMachine;
+  readonly headers: Headers;
+  readonly call: Pick<Call, 'keepAnswer'>;
+}
+
+/** Like `answerTransaction`, throws or rejects with GrpcError. */
+export function answerRange(parts: ReadParts, request: RangeRequest): Answer | Promise<Answer> {
+  if (request.rangeEnd.length > 0) return runSteps(answerInSteps(parts, (reading) => reading.range(request)));
+  // Most reads ask for one key, and need neither steps nor a view of the store.
+  const result = parts.machine.range(request);
+  if (result.kind === 'error') fail(result.error);
+  if (!parts.call.keepAnswer(pairsBytes(result.response.kvs))) fail(etcdErrors.tooManyRequests);
+  return encodeMessage(RangeResponse, parts.headers.complete(result.response));
+}
+
+export function answerTransaction(parts: ReadParts, request: TxnRequest): Answer | Promise<Answer> {
+  return runSteps(answerInSteps(parts, (reading) => reading.transaction(request)));
+}
+
+function* answerInSteps({ machine, headers, call }: ReadParts, begin: (reading: Reading) => ReadSteps): Steps<Answer> {
+  // This also ends the read when the client has left.
+  const keep = (bytes: number) => void (call.keepAnswer(bytes) || fail(etcdErrors.tooManyRequests));
+  const reading = machine.openReading((refs) => keep(refs * REF_BYTES));
+  let answer: Answer | null = null;
+  try {
+    const read = yield* begin(reading);
+    if (read.kind === 'error') fail(read.error);
+    const writer = new AnswerWriter(reading, keep);
+    yield* writer.measure(read);
+    answer = writer.answer(read, headers.at(BigInt(reading.revision)));
+    return answer;
+  } finally {
+    if (!(answer instanceof LongAnswer)) reading.close();
+  }
+}
+
+/** The pairs of one piece, by their places in the range's result. */
+interface Piece {
+  readonly read: RangeRead;
+  readonly from: number;
+  readonly end: number;
+  /** In protobuf. */
+  readonly length: number;
+}
+
+class AnswerWriter {
+  readonly #reading: Reading;
+  readonly #keep: (bytes: number) => void;
+  readonly #pieces = new Map<RangeRead, Piece[]>();
+  #pairsBytes = 0;
+  #largestPiece = 0;
+  #holdsBackSinceMs: number | null = null;
+
+  constructor(reading: Reading, keep: (bytes: number) => void) {
+    this.#reading = reading;
+    this.#keep = keep;
+  }
+
+  /** Cuts the pairs into pieces. */
+  *measure(read: Read): Steps<void> {
+    this.#keep(RESPONSE_BYTES);
+    if (read.kind === 'txn') {
+      for (const one of read.reads) yield* this.measure(one);
+      return;
+    }
+    const { refs } = read;
+    const encoder = this.#encoderOf(read);
+    const pieces: Piece[] = [];
+    for (let end = 1, from = 0, length = 0; end <= refs.length; end++) {
+      length += encoder.bytesOf(refs[end - 1] as VersionRef);
+      if (end % PAIRS_MEASURED === 0) yield;
+      if (length < PIECE_BYTES && end < refs.length) continue;
+      pieces.push({ read, from, end, length });
+      this.#pairsBytes += length;
+      this.#largestPiece = Math.max(this.#largestPiece, length);
+      [from, length] = [end, 0];
+    }
+    this.#pieces.set(read, pieces);
+  }
+
+  answer(read: Read, header: ResponseHeader): Answer {
+    if (this.#pairsBytes < PIECE_BYTES) {
+      this.#keep(this.#pairsBytes);
+      return encoded(this.#response(read, header, true));
+    }
+    const parts = this.#protobufParts(read, header);
+    const bytes = lengthOf(parts);
+    if (bytes > MAX_ANSWER_BYTES) {
+      const message = `grpc: trying to send message larger than max (${bytes} vs. ${MAX_ANSWER_BYTES})`;
+      fail({ code: grpcCode.resourceExhausted, message });
+    }
+    this.#keep(this.#largestPiece);
+    const close = () => this.#reading.close();
+    return new LongAnswer({
+      bytes,
+      close,
+      protobuf: () => this.#inTime(this.#protobuf(parts)),
+      json: () => this.#inTime(this.#json(read, header)),
+    });
+  }
+
+  *#inTime(pieces: Iterable<Buffer>): Generator<Buffer, void> {
+    for (const piece of pieces) {
+      if (this.#reading.holdsBackCompaction) this.#holdsBackSinceMs ??= performance.now();
+      if (performance.now() - (this.#holdsBackSinceMs ?? Infinity) > HOLDS_BACK_MS) fail(etcdErrors.compacted);
+      yield piece;
+    }
+  }
+
+  /** Without `isWhole`, the pairs and the nested responses are left out. */
+  #response(read: Read, header: ResponseHeader, isWhole: boolean): Response {
+    if (read.kind === 'range') {
+      const kvs = isWhole ? pairsOf(this.#reading.versions, read.refs, read.keysOnly) : [];
+      return { $case: 'responseRange', value: { header, kvs, more: read.more, count: BigInt(read.count) } };
+    }
+    const responses = isWhole
+      ? read.reads.map((one) => ({ response: this.#response(one, this.#nestedHeader(one), true) }))
+      : [];
+    return { $case: 'responseTxn', value: { header, succeeded: read.succeeded, responses } };
+  }
+
+  /** As in etcd, a nested transaction has no revision. */
+  #nestedHeader({ kind }: Read): ResponseHeader {
+    return revisionHeader(kind === 'range' ? this.#reading.revision : 0);
+  }
+
+  /** Protobuf's fields may come in any order, so the repeated one follows all others. */
+  #protobufParts(read: Read, header: ResponseHeader): (Buffer | Piece)[] {
+    const rest = Buffer.from(encoded(this.#response(read, header, false)));
+    if (read.kind === 'range') return [rest, ...(this.#pieces.get(read) ?? [])];
+    const nested = read.reads.flatMap((one) => {
+      const parts = this.#protobufParts(one, this.#nestedHeader(one));
+      const op = fieldHead(OP[one.kind], lengthOf(parts));
+      return [fieldHead(RESPONSES, op.length + lengthOf(parts)), op, ...parts];
+    });
+    return [rest, ...nested];
+  }
+
+  *#protobuf(parts: readonly (Buffer | Piece)[]): Generator<Buffer, void> {
+    // A piece has left before the next one is made.
+    const memory = Buffer.allocUnsafe(this.#largestPiece);
+    for (const part of parts)
+      yield 'read' in part
+        ? this.#encoderOf(part.read).encode(part.read.refs.slice(part.from, part.end), memory.subarray(0, part.length))
+        : part;
+  }
+
+  *#json(read: Read, header: ResponseHeader): Generator<Buffer, void> {
+    const { $case, value } = this.#response(read, header, false);
+    const rest = JSON.stringify($case === 'responseRange' ? RangeResponse.toJSON(value) : TxnResponse.toJSON(value));
+    const items = read.kind === 'range' ? (this.#pieces.get(read) ?? []) : read.reads;
+    if (items.length === 0) return yield Buffer.from(rest);
+    let before = `${rest.slice(0, -1)},"${read.kind === 'range' ? 'kvs' : 'responses'}":[`;
+    for (const item of items) {
+      if ('read' in item) yield Buffer.from(`${before}${this.#pairsAsJson(item)}`);
+      else {
+        yield Buffer.from(`${before}{"response_${item.kind}":`);
+        yield* this.#json(item, this.#nestedHeader(item));
+        yield Buffer.from('}');
+      }
+      before = ',';
+    }
+    yield Buffer.from(']}');
+  }
+
+  #pairsAsJson({ read, from, end }: Piece): string {
+    const pairs = pairsOf(this.#reading.versions, read.refs.slice(from, end), read.keysOnly);
+    return JSON.stringify(pairs.map((pair) => KeyValue.toJSON(pair))).slice(1, -1);
+  }
+
+  #encoderOf({ keysOnly }: RangeRead): PairEncoder {
+    return new PairEncoder(this.#reading.versions, keysOnly);
+  }
+}
+
+type Response = Extract<ResponseOp['response'], { $case: 'responseRange' | 'responseTxn' }>;
+
+function encoded({ $case, value }: Response): Uint8Array {
+  return $case === 'responseRange' ? encodeMessage(RangeResponse, value) : encodeMessage(TxnResponse, value);
+}
+
+function lengthOf(parts: readonly { readonly length: number }[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}

@@ -1,0 +1,97 @@
+/**
+ * etcdserverpb.Maintenance/Snapshot: everything that was acknowledged before the call. etcd's clients get etcd's
+ * database; Synod's consoles get a snapshot file (storage/snapshot-file.ts). Either is padded with zeros to a multiple
+ * of 512 bytes and followed by the SHA-256 of everything before.
+ */
+import { createHash } from 'node:crypto';
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import { ETCD_SNAPSHOT, KNOWN_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
+import { exportDatabase } from '../../kv/etcd-database/export.ts';
+import { etcdErrors } from '../../kv/errors.ts';
+import { fieldHead } from '../../kv/pair-encoding.ts';
+import type { Caller } from './caller.ts';
+import { explain, fail, Headers } from './calls.ts';
+import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
+import type { NodePort, SnapshotSource } from './port.ts';
+import { settled } from './settled.ts';
+
+/** A snapshot view holds memory until it has been read. */
+const AT_ONCE = 2;
+const READ_BARRIER_MS = 7000;
+const ALIGNED_BYTES = 512;
+/** The last field of a SnapshotResponse, and room for those before it. */
+const BLOB_FIELD = 3;
+const HEAD_ROOM = 128;
+const NOTHING = new Uint8Array(0);
+
+export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
+  const headers = new Headers(port);
+  let open = 0;
+  const send = async (barrier: () => Promise<void>, sourceOf: () => SnapshotSource): Promise<AnswerSource> => {
+    if (open >= AT_ONCE) fail(etcdErrors.tooManyRequests);
+    open++;
+    try {
+      await barrier();
+      await settled(port, READ_BARRIER_MS);
+      const source = sourceOf();
+      const header = headers.at(BigInt(source.revision));
+      const answers = answersOf(source.bytes, header);
+      return {
+        next: () => answers.next().value ?? null,
+        otherWork: () => port.machine.appliedUpTo,
+        close: () => {
+          source.close();
+          open--;
+        },
+      };
+    } catch (error) {
+      open--;
+      throw error;
+    }
+  };
+  const acknowledged = (caller: Caller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(explain);
+  const own = () => port.snapshot();
+  return [
+    [ETCD_SNAPSHOT, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
+    [OWN_SNAPSHOT, (_, caller) => send(acknowledged(caller), own)],
+    // For a cluster that has lost its majority permanently.
+    [KNOWN_SNAPSHOT, () => send(() => Promise.resolve(), own)],
+  ];
+}
+
+function databaseOf({ machine }: NodePort): SnapshotSource {
+  const content = machine.openContent();
+  const { appliedUpTo: slot, revision } = machine;
+  return { slot, revision, bytes: exportDatabase(content), close: () => content.view.close() };
+}
+
+/**
+ * The remaining size is known only once the file is complete. It is 0 until the last piece, which carries the length of
+ * what follows. So each piece is held back until the next one exists.
+ */
+function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Generator<Uint8Array, undefined, void> {
+  const hash = createHash('sha256');
+  // Fresh buffers would make the garbage collector scan the whole store again and again.
+  let memory = Buffer.alloc(HEAD_ROOM);
+  let [heldBytes, totalBytes] = [0, 0];
+  const heldAnswer = (remainingBytes: bigint) => {
+    const fields = encodeMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
+    const head = Buffer.concat([fields, fieldHead(BLOB_FIELD, heldBytes)]);
+    memory.set(head, HEAD_ROOM - head.length);
+    return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + heldBytes);
+  };
+  for (const chunk of chunks) {
+    yield chunk.length > 0 && heldBytes > 0 ? heldAnswer(0n) : NOTHING;
+    if (chunk.length === 0) continue;
+    if (HEAD_ROOM + chunk.length > memory.length) memory = Buffer.alloc(HEAD_ROOM + 2 * chunk.length);
+    memory.set(chunk, HEAD_ROOM);
+    hash.update(chunk);
+    heldBytes = chunk.length;
+    totalBytes += chunk.length;
+  }
+  const zeros = new Uint8Array((ALIGNED_BYTES - (totalBytes % ALIGNED_BYTES)) % ALIGNED_BYTES);
+  const blob = Buffer.concat([zeros, hash.update(zeros).digest()]);
+  yield heldAnswer(BigInt(blob.length));
+  yield encodeMessage(pb.SnapshotResponse, { header, remainingBytes: 0n, blob });
+}

@@ -1,0 +1,117 @@
+/** Encodes the events of a batch of changes, once for all watchers that get the batch with the same options. */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
+import { WatchResponse } from '../../shared/contract/etcd/rpc.ts';
+import type { KeyChange } from '../../kv/key-change.ts';
+import type { Versions } from '../../kv/versions.ts';
+import type { Headers } from './calls.ts';
+import { EventEncoder } from '../../kv/pair-encoding.ts';
+
+/** Largest response for clients that ask for fragments; the same limit as etcd's. */
+const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;
+/** Upper bound on a response besides its events. */
+export const RESPONSE_BYTES = 128;
+
+export const emptyResponse = WatchResponse.create();
+
+export interface EventOptions {
+  readonly prevKv: boolean;
+  readonly fragment: boolean;
+  readonly leavesOut: readonly EventType[];
+}
+
+/** A response without the watcher's id, which stands between the two. */
+export interface EncodedEvents {
+  readonly header: Uint8Array;
+  readonly events: Uint8Array;
+}
+
+interface Changes {
+  readonly changes: readonly KeyChange[];
+  readonly versions: Versions;
+  readonly headers: Headers;
+}
+
+class EventBatch {
+  /** The size of the events, and an upper bound on the number of responses. */
+  readonly bytes: number;
+  readonly responses: number;
+  readonly #encode: () => EncodedEvents[];
+  #encoded: EncodedEvents[] | null = null;
+
+  constructor({ changes, versions, headers }: Changes, { prevKv, fragment, leavesOut }: EventOptions) {
+    const encoder = new EventEncoder(versions, prevKv);
+    const events = changes.filter(
+      ({ ref }) => !leavesOut.includes(versions.isDeletion(ref) ? EventType.DELETE : EventType.PUT),
+    );
+    this.bytes = encoder.bytesOf(events);
+    this.responses = fragment ? 1 + Math.ceil((2 * this.bytes) / MAX_FRAGMENT_BYTES) : 1;
+    this.#encode = () => {
+      const parts = events.length === 0 ? [] : fragment ? cut(events, encoder) : [events];
+      const header = encodeMessage(WatchResponse, {
+        ...emptyResponse,
+        header: headers.at(BigInt(changes.at(-1)?.revision ?? 0)),
+      });
+      return parts.map((part, at) => ({
+        header,
+        events: encoder.encode(part, at < parts.length - 1),
+      }));
+    };
+  }
+
+  get encoded(): readonly EncodedEvents[] {
+    return (this.#encoded ??= this.#encode());
+  }
+}
+
+/** Watchers get the same changes one after the other, so only the last list is remembered. */
+export class EventBatches {
+  #changes: readonly KeyChange[] | null = null;
+  readonly #byOptions = new Map<string, EventBatch>();
+  readonly #headers: Headers;
+
+  constructor(headers: Headers) {
+    this.#headers = headers;
+  }
+
+  /** `optionsId` is the result of `idOfOptions`. */
+  of(
+    changes: readonly KeyChange[],
+    versions: Versions,
+    options: EventOptions & { readonly optionsId: string },
+  ): EventBatch {
+    if (this.#changes !== changes) {
+      if (this.#changes === null) queueMicrotask(() => this.#forget(null));
+      this.#forget(changes);
+    }
+    const batch =
+      this.#byOptions.get(options.optionsId) ?? new EventBatch({ changes, versions, headers: this.#headers }, options);
+    this.#byOptions.set(options.optionsId, batch);
+    return batch;
+  }
+
+  #forget(next: readonly KeyChange[] | null): void {
+    this.#changes = next;
+    this.#byOptions.clear();
+  }
+}
+
+export function idOfOptions({ prevKv, fragment, leavesOut }: EventOptions): string {
+  return [prevKv, fragment, ...leavesOut].join();
+}
+
+/** Splits events into fragments within the size limit; a single event may exceed it. */
+function cut(events: readonly KeyChange[], encoder: EventEncoder): KeyChange[][] {
+  const parts: KeyChange[][] = [[]];
+  let bytes = 0;
+  for (const event of events) {
+    const length = encoder.bytesOf([event]);
+    if (bytes > 0 && RESPONSE_BYTES + bytes + length > MAX_FRAGMENT_BYTES) {
+      parts.push([]);
+      bytes = 0;
+    }
+    parts.at(-1)?.push(event);
+    bytes += length;
+  }
+  return parts;
+}

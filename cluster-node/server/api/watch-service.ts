@@ -1,0 +1,329 @@
+/**
+ * etcdserverpb.Watch: many watchers on one stream, each with a number. Events come from this node's own state as slots
+ * are applied, so a node that is cut off reports late, but never wrongly and never twice.
+ */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
+import * as pb from '../../shared/contract/etcd/rpc.ts';
+import type { Need } from '../../kv/admin/rights.ts';
+import { type EtcdError, etcdErrors, grpcCode, statusText } from '../../kv/errors.ts';
+import type { KeyChange } from '../../kv/key-change.ts';
+import { isFromKeyOn, type KeyRange } from '../../kv/store.ts';
+import type { Versions } from '../../kv/versions.ts';
+import type { Watcher } from '../../kv/watches.ts';
+import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
+import { decodeRequest, Headers } from './calls.ts';
+import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import { HeldEvents, isWorthHolding, type Recipient } from './held-events.ts';
+import type { NodePort } from './port.ts';
+import { EventBatches, type EventOptions, emptyResponse, idOfOptions, RESPONSE_BYTES } from './watch-events.ts';
+
+/**
+ * Beyond this, a client gets no more events until it has read the queued ones. The events that it missed are then read
+ * from the history.
+ */
+const MAX_UNSENT_BYTES = 1024 * 1024;
+/** The same for the events that a stream gathers. Its watchers share their memory. */
+const MAX_HELD_BYTES = 8 * 1024 * 1024;
+/** One revision may delete millions of keys. */
+const MAX_NEWS_BYTES = 64 * 1024 * 1024;
+/** Approximate memory of a watcher besides its keys. */
+const WATCHER_BYTES = 1024;
+/** Stands for all watchers of a stream, and for a watcher that could not be created. */
+const NO_WATCH_ID = -1n;
+
+const everythingFrom = new Uint8Array(1);
+
+/** `progressMs`: interval of progress notifications to idle watchers that request them. */
+export function watchMethods(port: NodePort, progressMs: number): [string, ConversationMethod][] {
+  const headers = new Headers(port);
+  const batches = new EventBatches(headers);
+  return [['/etcdserverpb.Watch/Watch', (speaker) => new WatchStream({ port, headers, batches, speaker, progressMs })]];
+}
+
+interface WatchStreamParts {
+  readonly port: NodePort;
+  readonly headers: Headers;
+  readonly batches: EventBatches;
+  readonly speaker: Speaker;
+  readonly progressMs: number;
+}
+
+type StreamParts = WatchStreamParts & { readonly held: HeldEvents };
+
+class WatchStream implements Conversation {
+  readonly #parts: StreamParts;
+  readonly #watchers = new Map<bigint, StreamWatcher>();
+  readonly #progress: NodeJS.Timeout;
+  #nextId = 0n;
+  #isProgressAskedFor = false;
+  #isProgressDue = false;
+
+  constructor(parts: WatchStreamParts) {
+    const held = new HeldEvents({ speaker: parts.speaker, onRoundEnded: () => this.#tellProgressSoon() });
+    this.#parts = { ...parts, held };
+    this.#progress = setInterval(() => this.#tellProgressOfEach(), parts.progressMs).unref();
+  }
+
+  onMessage(bytes: Uint8Array): void {
+    const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
+    switch (request?.$case) {
+      case 'createRequest':
+        return this.#create(request.value);
+      case 'cancelRequest':
+        return this.#cancel(request.value.watchId);
+      case 'progressRequest':
+        this.#isProgressAskedFor = true;
+        return this.#tellProgressSoon();
+      case undefined:
+        // A request kind of a later version; etcd ignores it, too.
+        return;
+    }
+  }
+
+  onDrained(): void {
+    this.#parts.held.onDrained();
+    this.#parts.port.watches.resume(this.#parts.speaker);
+  }
+
+  /** A client that has finished sending may still be listening. */
+  onEnd(): void {}
+
+  onClose(): void {
+    clearInterval(this.#progress);
+    for (const watcher of this.#watchers.values()) {
+      this.#parts.port.watches.remove(watcher);
+      this.#parts.held.drop(watcher);
+    }
+    this.#watchers.clear();
+  }
+
+  #create(request: pb.WatchCreateRequest): void {
+    const { port, speaker } = this.#parts;
+    const range = { key: request.key.length === 0 ? everythingFrom : request.key, rangeEnd: request.rangeEnd };
+    const prefix = prefixOfKey(range.key);
+    if (request.startRevision < 0n) return this.#refuse(prefix, etcdErrors.compacted);
+    const denial = speaker.caller.denial((rights) => rights.mayRead(range));
+    if (denial !== null) return this.#refuse(prefix, denial, statusText(denial));
+    const flaw = this.#flawOf(request, range);
+    if (flaw !== null) return this.#refuse(prefix, { code: grpcCode.invalidArgument, message: flaw });
+    const watchId = request.watchId === 0n ? this.#freeId() : request.watchId;
+    const watcher = new StreamWatcher(this.#parts, {
+      watchId,
+      prefix,
+      range: { key: new Uint8Array(range.key), rangeEnd: new Uint8Array(range.rangeEnd) },
+      user: speaker.caller.user(),
+      prevKv: request.prevKv,
+      fragment: request.fragment,
+      progressNotify: request.progressNotify,
+      // A filter has the number of the type that it leaves out.
+      leavesOut: allTypes.filter((type) => request.filters.includes(type)),
+      onInStep: () => this.#tellProgressSoon(),
+      onLost: () => this.#forget(watchId),
+    });
+    if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
+    countRequest(speaker, prefix, null);
+    this.#watchers.set(watchId, watcher);
+    this.#say({ watchId, created: true });
+    // That may have exceeded the budget and ended the call.
+    if (!this.#watchers.has(watchId)) return;
+    const next = port.machine.revision + 1;
+    port.watches.add(watcher, request.startRevision === 0n ? next : Number(request.startRevision));
+  }
+
+  #refuse(prefix: string, error: EtcdError, cancelReason = error.message): void {
+    countRequest(this.#parts.speaker, prefix, error);
+    this.#say({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+  }
+
+  /** In etcd's words. */
+  #flawOf({ watchId }: pb.WatchCreateRequest, { key, rangeEnd }: KeyRange): string | null {
+    const isEmpty = rangeEnd.length > 0 && !isFromKeyOn(rangeEnd) && Buffer.compare(key, rangeEnd) >= 0;
+    if (isEmpty) return 'mvcc: watcher range is empty';
+    return this.#watchers.has(watchId) && watchId !== 0n
+      ? 'mvcc: duplicate watch ID provided on the WatchStream'
+      : null;
+  }
+
+  #freeId(): bigint {
+    while (this.#watchers.has(this.#nextId)) this.#nextId += 1n;
+    return this.#nextId++;
+  }
+
+  #cancel(watchId: bigint): void {
+    const watcher = this.#watchers.get(watchId);
+    if (watcher === undefined) return;
+    this.#parts.held.release(watcher);
+    this.#say({ watchId, canceled: true });
+    this.#forget(watchId);
+  }
+
+  #forget(watchId: bigint): void {
+    const watcher = this.#watchers.get(watchId);
+    if (watcher === undefined) return;
+    this.#watchers.delete(watchId);
+    this.#parts.port.watches.remove(watcher);
+    this.#parts.held.drop(watcher);
+    this.#parts.speaker.lastingRoom.give(watcher.keptBytes);
+    // Its held events may have been all that kept the others waiting.
+    this.#parts.port.watches.resume(this.#parts.speaker);
+    this.#tellProgressSoon();
+  }
+
+  /** Deferred, so that it does not run while the watchers are being notified of the same changes one by one. */
+  #tellProgressSoon(): void {
+    if (!this.#isProgressAskedFor || this.#isProgressDue) return;
+    this.#isProgressDue = true;
+    queueMicrotask(() => this.#tellProgress());
+  }
+
+  /** Reports progress once all watchers of the stream have received everything up to now. */
+  #tellProgress(): void {
+    this.#isProgressDue = false;
+    for (const watcher of this.#watchers.values()) if (!watcher.isUpToDate) return;
+    this.#isProgressAskedFor = false;
+    this.#say({ watchId: NO_WATCH_ID });
+  }
+
+  #tellProgressOfEach(): void {
+    // Notices would pile up for a client that does not read.
+    if (this.#parts.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
+    for (const [watchId, watcher] of this.#watchers)
+      if (watcher.takeIdleness() && watcher.isUpToDate) this.#say({ watchId });
+  }
+
+  #say(response: Partial<pb.WatchResponse>): void {
+    const { speaker, headers } = this.#parts;
+    speaker.say(encodeMessage(pb.WatchResponse, { ...emptyResponse, header: headers.now(), ...response }));
+  }
+}
+
+function countRequest({ counted }: Speaker, prefix: string, error: EtcdError | null): void {
+  counted.prefix = prefix;
+  counted.answered(error);
+  counted.prefix = null;
+}
+
+const allTypes = [EventType.PUT, EventType.DELETE];
+
+interface WatcherParts extends EventOptions {
+  readonly watchId: bigint;
+  readonly prefix: string;
+  readonly range: KeyRange;
+  /** The user who created it; undefined: the cluster had no users then. */
+  readonly user: string | undefined;
+  readonly progressNotify: boolean;
+  readonly onInStep: () => void;
+  readonly onLost: () => void;
+}
+
+class StreamWatcher implements Watcher, Recipient {
+  readonly #stream: StreamParts;
+  readonly #parts: WatcherParts & { readonly optionsId: string };
+  readonly #encodedId: Uint8Array;
+  #hasHeard = false;
+
+  constructor(stream: StreamParts, parts: WatcherParts) {
+    this.#stream = stream;
+    this.#parts = { ...parts, optionsId: idOfOptions(parts) };
+    this.#encodedId = encodeMessage(pb.WatchResponse, { ...emptyResponse, watchId: parts.watchId });
+  }
+
+  get range(): KeyRange {
+    return this.#parts.range;
+  }
+
+  get stream(): Speaker {
+    return this.#stream.speaker;
+  }
+
+  get keptBytes(): number {
+    return WATCHER_BYTES + this.range.key.length + this.range.rangeEnd.length;
+  }
+
+  get hasRoom(): boolean {
+    const { speaker, held } = this.#stream;
+    const { isOpen, unsentBytes, room } = speaker;
+    if (!isOpen || unsentBytes >= MAX_UNSENT_BYTES || held.bytes >= MAX_HELD_BYTES) return false;
+    // Thousands of slow streams cannot have a full queue each.
+    return unsentBytes + held.bytes === 0 || room.isAmple;
+  }
+
+  /** Whether everything up to now has been sent to it. */
+  get isUpToDate(): boolean {
+    return this.#stream.port.watches.isUpToDate(this) && !this.#stream.held.has(this);
+  }
+
+  /** Whether it requested progress notifications and has received nothing since the last call. */
+  takeIdleness(): boolean {
+    const isIdle = !this.#hasHeard;
+    this.#hasHeard = false;
+    return isIdle && this.#parts.progressNotify;
+  }
+
+  tell(changes: readonly KeyChange[], versions: Versions, crowd: number): boolean {
+    if (this.#endIfDenied()) return false;
+    const { speaker, batches, held } = this.#stream;
+    const batch = batches.of(changes, versions, this.#parts);
+    if (batch.bytes > MAX_NEWS_BYTES) {
+      this.onLost(null);
+      return false;
+    }
+    if (!speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_BYTES)) return false;
+    const { encoded } = batch;
+    if (encoded[0] === undefined) return true;
+    if (isWorthHolding(batch.bytes, crowd)) return held.hold(this, encoded[0], crowd);
+    if (!held.release(this)) return false;
+    for (const { header, events } of encoded) this.sendEvents(header, events);
+    return true;
+  }
+
+  sendEvents(header: Uint8Array, events: Uint8Array): void {
+    const { counted } = this.#stream.speaker;
+    this.#hasHeard = true;
+    counted.isDelivering = true;
+    this.#send(Buffer.concat([header, this.#encodedId]), events);
+    counted.isDelivering = false;
+  }
+
+  /** A watcher outlives its token, but not its user's permission. */
+  #endIfDenied(): boolean {
+    const { port, speaker } = this.#stream;
+    const { admin } = port.machine;
+    if (!admin.auth.isEnabled) return false;
+    const { user } = this.#parts;
+    const need: Need = (rights) => rights.mayRead(this.range);
+    const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
+    if (denial === null) return false;
+    countRequest(speaker, this.#parts.prefix, denial);
+    this.#say({ canceled: true, cancelReason: statusText(denial) });
+    this.#parts.onLost();
+    return true;
+  }
+
+  onInStep(): void {
+    this.#parts.onInStep();
+  }
+
+  onLost(compactedUpTo: number | null): void {
+    // Without a revision, as etcd does.
+    if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
+    else this.#say({ canceled: true, cancelReason: 'etcdserver: one revision changed more than can be told' });
+    this.#parts.onLost();
+  }
+
+  #say(response: Partial<pb.WatchResponse>): void {
+    this.#stream.held.release(this);
+    const header = this.#stream.headers.at(0n);
+    this.#send(
+      encodeMessage(pb.WatchResponse, { ...emptyResponse, header, watchId: this.#parts.watchId, ...response }),
+    );
+  }
+
+  #send(response: Uint8Array, events?: Uint8Array): void {
+    const { speaker } = this.#stream;
+    speaker.counted.prefix = this.#parts.prefix;
+    speaker.say(response, events);
+    speaker.counted.prefix = null;
+  }
+}

@@ -1,0 +1,63 @@
+/** Follows the file of a node's duties. The node goes on with the last usable one if the file is damaged. */
+import { readFile, stat } from 'node:fs/promises';
+import type { Logger } from 'pino';
+import type { DutiesFile } from '../../shared/contract/services/duties.ts';
+
+const LOOK_EVERY_MS = 1000;
+
+type Listener = (file: DutiesFile | null) => void;
+
+export class DutiesWatch {
+  readonly #path: string;
+  readonly #logger: Pick<Logger, 'info' | 'warn'>;
+  readonly #listeners: Listener[] = [];
+  #file: DutiesFile | null = null;
+  /** Identifies the file that was last read. */
+  #identity: string | null = null;
+
+  constructor(path: string, logger: Pick<Logger, 'info' | 'warn'>) {
+    this.#path = path;
+    this.#logger = logger;
+  }
+
+  /** 0: it has no duties. */
+  get revision(): number {
+    return this.#file?.duties.revision ?? 0;
+  }
+
+  /** Calls the listener now and after each change. null: there are no duties. */
+  follow(listener: Listener): void {
+    this.#listeners.push(listener);
+    listener(this.#file);
+  }
+
+  /** Looks now, and then for as long as the process lives. */
+  async start(): Promise<void> {
+    await this.look();
+    setTimeout(() => void this.start(), LOOK_EVERY_MS).unref();
+  }
+
+  async look(): Promise<void> {
+    const found = await this.#readChanged().catch((error: NodeJS.ErrnoException) =>
+      // Other errors, such as a lack of descriptors, may pass.
+      error.code === 'ENOENT' && this.#identity !== null ? { identity: null, file: null } : null,
+    );
+    if (found === null) return;
+    this.#identity = found.identity;
+    if (found.identity !== null && found.file === null) {
+      this.#logger.warn({ path: this.#path }, 'the file of duties is damaged or of a later release, and is ignored');
+      return;
+    }
+    this.#file = found.file;
+    this.#logger.info({ revision: this.revision }, 'loaded its duties');
+    for (const listener of this.#listeners) listener(this.#file);
+  }
+
+  async #readChanged(): Promise<{ identity: string; file: DutiesFile | null } | null> {
+    const { ino, ctimeMs, size } = await stat(this.#path);
+    const identity = `${ino}/${ctimeMs}/${size}`;
+    if (identity === this.#identity) return null;
+    const { dutiesIn } = await import('../../shared/contract/services/duties.ts');
+    return { identity, file: dutiesIn(await readFile(this.#path, 'utf8')) };
+  }
+}

@@ -1,0 +1,242 @@
+/**
+ * The certificates that a node uses now. It checks their files once a second and takes a changed set as soon as it is
+ * usable, so replacing certificates needs no restart and no quorum.
+ */
+import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { createSecureContext } from 'node:tls';
+import type { LoadedCertificates } from '../../shared/contract/calls/sample.ts';
+import {
+  isRevoked,
+  NO_TRUST,
+  type NodeTrust,
+  nodeTrustSchema,
+  type Revoked,
+} from '../../shared/contract/cluster/trust.ts';
+import { certificatesIn, CurrentTls, type TlsTexts } from '../net/current-tls.ts';
+
+const LOOK_EVERY_MS = 1000;
+/** The files are replaced one by one, so for a moment a key does not match its certificate. */
+const FAILED_LOOKS_TOLERATED = 2;
+/** File times are coarse, so a file this young may change again without showing it. */
+const YOUNG_MS = 3000;
+
+export interface PemFile {
+  readonly path: string;
+  /** For messages: the configuration's path, the field, and the file that it names. */
+  readonly where: string;
+}
+export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', PemFile>>;
+
+interface Both<T> {
+  readonly peer: T;
+  readonly client: T | null;
+}
+
+interface Files extends Both<TlsFiles> {
+  /** It need not exist. */
+  readonly trust?: PemFile | null;
+}
+
+type Found = ReadonlyMap<string, string>;
+
+/** The message says which file is wrong. */
+export class CertificateError extends Error {
+  override readonly name = 'CertificateError';
+}
+
+/** Unlike a wrong file, this passes: with a change of rights, or when a disk is mounted. */
+export class KeyUnreadableError extends CertificateError {}
+
+export interface CertificateListener {
+  /** The files are in use. `isNew`: they differ from those of before. */
+  readonly onUsable: (isNew: boolean) => void;
+  /** The node goes on with the certificates that it has, but could not work with these files. */
+  readonly onUnusable: (reason: string) => void;
+}
+
+export class NodeCertificates {
+  readonly peer: CurrentTls;
+  /** null: clients speak plain HTTP/2. */
+  readonly client: CurrentTls | null;
+  readonly #files: Files;
+  #loaded: LoadedCertificates;
+  #texts: Found;
+  #revoked: readonly Revoked[];
+  #failedLooks = 0;
+  /** Identifies the files that were last found usable. */
+  #identity: string | null = null;
+
+  /** Throws CertificateError. */
+  constructor(files: Files) {
+    this.#files = files;
+    this.#texts = new Map(filesOf(files).map((file) => [file.path, readNow(file, files)]));
+    const texts = checked(files, this.#texts);
+    this.peer = new CurrentTls(texts.peer);
+    this.client = texts.client && new CurrentTls(texts.client);
+    this.#loaded = describe(texts, trustTextIn(files, this.#texts));
+    this.#revoked = texts.client?.trust?.revoked ?? [];
+  }
+
+  get loaded(): LoadedCertificates {
+    return { ...this.#loaded, revoked: this.#revoked.length };
+  }
+
+  /** From its file and from its peers. It never shrinks. */
+  get revoked(): readonly Revoked[] {
+    return this.#revoked;
+  }
+
+  /** Refuses these too from now on. True if one of them is new. */
+  revoke(more: readonly Revoked[]): boolean {
+    const isNew = this.#note(more);
+    if (isNew && this.client !== null) this.#useForClients(this.client);
+    return isNew;
+  }
+
+  /** Follows the files for as long as the process lives. */
+  follow(listener: CertificateListener): void {
+    setTimeout(() => void this.look(listener).then(() => this.follow(listener)), LOOK_EVERY_MS).unref();
+  }
+
+  /** Reads and uses the files if they have changed. */
+  async look({ onUsable, onUnusable }: CertificateListener): Promise<void> {
+    const identity = await identityOf(this.#files);
+    if (identity !== null && identity === this.#identity) return onUsable(false);
+    this.#identity = null;
+    try {
+      const found = new Map<string, string>();
+      for (const file of filesOf(this.#files))
+        if (!found.has(file.path)) found.set(file.path, await readLater(file, this.#files));
+      const isNew = [...found].some(([path, text]) => this.#texts.get(path) !== text);
+      if (isNew) this.#use(found);
+      this.#failedLooks = 0;
+      this.#identity = identity;
+      onUsable(isNew);
+    } catch (error) {
+      // A lack of descriptors says nothing about the files.
+      const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
+      if (code === 'EMFILE' || code === 'ENFILE') return;
+      if (++this.#failedLooks > FAILED_LOOKS_TOLERATED) onUnusable((error as Error).message);
+    }
+  }
+
+  #use(found: Found): void {
+    const texts = checked(this.#files, found);
+    const { ca, cert } = this.#files.peer;
+    // The node would refuse its peers, or they would refuse it.
+    if (!isSignedByOne(texts.peer)) throw new CertificateError(`no CA in ${ca.where} has signed ${cert.where}`);
+    this.#texts = found;
+    this.#loaded = describe(texts, trustTextIn(this.#files, found));
+    this.peer.replace(texts.peer);
+    this.#note(texts.client?.trust?.revoked ?? []);
+    if (texts.client !== null) this.#useForClients(texts.client);
+  }
+
+  #note(more: readonly Revoked[]): boolean {
+    const known = Map.groupBy(this.#revoked, ({ serial }) => serial);
+    const added = more.filter(
+      ({ serial, issuer }) => !isRevoked(known.get(serial) ?? [], { serialNumber: serial, issuer }),
+    );
+    this.#revoked = [...this.#revoked, ...added];
+    return added.length > 0;
+  }
+
+  #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsTexts): void {
+    this.client?.replace({ ca, cert, key, trust: { ...trust, revoked: [...this.#revoked] } });
+  }
+}
+
+/** Changes with any of the files, and costs a quarter of reading them. null: only reading tells. */
+async function identityOf(files: Files): Promise<string | null> {
+  let identity = '';
+  for (const path of new Set(filesOf(files).map((file) => file.path))) {
+    const found = await stat(path).catch(() => null);
+    if (found !== null && Date.now() - found.ctimeMs < YOUNG_MS) return null;
+    identity += `${found?.ino}/${found?.ctimeMs}/${found?.size} `;
+  }
+  return identity;
+}
+
+function filesOf({ peer, client, trust }: Files): PemFile[] {
+  return [...Object.values(peer), ...Object.values(client ?? {}), ...(trust ? [trust] : [])];
+}
+
+function checked(files: Files, found: Found): Both<TlsTexts> {
+  const { peer, client } = files;
+  return { peer: tlsOf(peer, found), client: client && { ...tlsOf(client, found), trust: trustIn(files, found) } };
+}
+
+function trustTextIn({ trust }: Files, found: Found): string {
+  return (trust && found.get(trust.path)) ?? '';
+}
+
+function trustIn(files: Files, found: Found): NodeTrust {
+  const text = trustTextIn(files, found);
+  if (text === '') return NO_TRUST;
+  try {
+    const trust = nodeTrustSchema.parse(JSON.parse(text));
+    for (const one of [...trust.roots, ...trust.clientCas]) void new X509Certificate(one);
+    return trust;
+  } catch (cause) {
+    throw new CertificateError(`${files.trust?.where} is damaged: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Returns the PEM texts after checking that TLS accepts them, because TLS itself would not say which file is wrong. */
+function tlsOf(files: TlsFiles, found: Found): TlsTexts {
+  const [ca = '', cert = '', key = ''] = [files.ca, files.cert, files.key].map(({ path }) => found.get(path));
+  parse(files.ca, 'certificate', () => [new X509Certificate(ca), certificatesIn(ca)]);
+  const certificate = parse(files.cert, 'certificate', () => new X509Certificate(cert));
+  const privateKey = parse(files.key, 'private key', () => createPrivateKey(key));
+  if (!certificate.checkPrivateKey(privateKey))
+    throw new CertificateError(`${files.key.where} is not the key of the certificate in ${files.cert.where}`);
+  parse(files.cert, 'usable certificate', () => createSecureContext({ ca, cert, key }));
+  return { ca, cert, key };
+}
+
+function describe({ peer, client }: Both<TlsTexts>, trustText: string): LoadedCertificates {
+  const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}${trustText}`);
+  return {
+    digest: digest.digest('hex'),
+    expireAtUnixMs: Math.min(endOf(peer), endOf(client ?? peer)),
+    trustsSinceUnixMs: Math.min(...certificatesIn(peer.ca).map(({ validFromDate }) => validFromDate.getTime())),
+  };
+}
+
+function isSignedByOne({ ca, cert }: TlsTexts): boolean {
+  return certificatesIn(cert).some((one) => certificatesIn(ca).some(({ publicKey }) => one.verify(publicKey)));
+}
+
+/** A certificate is useless after its own end, and after that of the authority that signed it. */
+function endOf({ ca, cert }: TlsTexts): number {
+  const certificate = new X509Certificate(cert);
+  const signers = certificatesIn(ca).filter((authority) => certificate.verify(authority.publicKey));
+  return Math.min(...[certificate, ...signers].map(({ validToDate }) => validToDate.getTime()));
+}
+
+function parse<T>({ where }: PemFile, what: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new CertificateError(`${where} is no ${what} in PEM form: ${(cause as Error).message}`, { cause });
+  }
+}
+
+function readNow(file: PemFile, files: Files): string {
+  try {
+    return readFileSync(file.path, 'utf8');
+  } catch (cause) {
+    return unreadable(file, files, cause);
+  }
+}
+
+function readLater(file: PemFile, files: Files): Promise<string> {
+  return readFile(file.path, 'utf8').catch((cause: unknown) => unreadable(file, files, cause));
+}
+
+function unreadable(file: PemFile, { trust }: Files, cause: unknown): string {
+  if (file === trust && (cause as NodeJS.ErrnoException).code === 'ENOENT') return '';
+  throw new KeyUnreadableError(`${file.where} cannot be read: ${(cause as Error).message}`, { cause });
+}

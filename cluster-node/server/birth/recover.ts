@@ -1,0 +1,160 @@
+/**
+ * Recovers the machine and the core's state from disk: the newest trustworthy snapshot, then the decided part of the
+ * log after it. The node says nothing to other nodes before that, with one exception. If the log begins later than the
+ * newest snapshot ends (both were lost or are in doubt), it fetches a snapshot from a peer first.
+ */
+import type { Logger } from 'pino';
+import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import type { RecoveredState } from '../../paxos/interface.ts';
+import { EntryDamagedError } from '../../storage/errors.ts';
+import type { SnapshotStore } from '../../storage/snapshot-store.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { WorkMeter } from '../telemetry/work-meter.ts';
+import type { LoadedConfig } from './load-config.ts';
+import { configurationAfter } from '../members/membership.ts';
+import { Checksums } from '../state/checksums.ts';
+import type { LogNotes } from '../state/log-notes.ts';
+import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
+import { withSlabsReady } from '../state/ready-slabs.ts';
+import type { InstalledState, Snapshots } from '../state/snapshots.ts';
+
+const REPLAY_BYTES = 1024 * 1024;
+
+/** The snapshot for which segments were skipped cannot be used. The log must be opened again, and read whole. */
+export class WholeLogNeededError extends Error {
+  override readonly name = 'WholeLogNeededError';
+}
+
+export interface RecoveredNode extends InstalledState {
+  /** The configuration is certainly in force from this slot on. */
+  readonly configurationFrom: Slot;
+  readonly core: RecoveredState;
+  readonly checksums: Checksums;
+  /** The slot at which an earlier run found that the log differs from the majority's, or null. */
+  readonly oddAt: Slot | null;
+  /** The members whose logs an earlier run found to differ from this one. */
+  readonly differing: ReadonlyMap<MemberSlot, Slot>;
+}
+
+export async function recoverNode(parts: {
+  readonly loaded: LoadedConfig;
+  readonly storage: Storage;
+  readonly store: SnapshotStore;
+  readonly logger: Logger;
+  readonly snapshots: Snapshots;
+  readonly logNotes: LogNotes;
+  readonly work: WorkMeter;
+  /** Asks the peers until one gives a snapshot of this slot or later. */
+  readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
+  /** Receives a description of what the node is doing. */
+  readonly onProgress: (doing: string) => void;
+}): Promise<RecoveredNode> {
+  const { loaded, storage, store, snapshots, logger, onProgress } = parts;
+  const quarantine = await readQuarantine(loaded.dataDir);
+  if (quarantine !== null && !quarantine.isOver) {
+    const trustedUpTo = quarantine.count > 1 ? 0 : quarantine.trustedUpTo;
+    logger.warn({ quarantine, trustedUpTo }, 'building the state again: it was found to differ from the majority');
+    await store.dropAbove(trustedUpTo);
+  }
+  const { members, snapshotRule } = loaded.config;
+  const first = {
+    machine: new KeyValueMachine(snapshotRule ?? undefined),
+    configuration: firstConfiguration(members),
+  };
+  onProgress('it reads its newest snapshot');
+  let state: InstalledState = (await snapshots.loadNewest()) ?? first;
+  if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
+  const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
+  if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
+    const minSlot = Math.max(storage.firstSlot - 1, 1);
+    const why = isFromPeer
+      ? 'this node built a state twice that was not the majority’s'
+      : 'the log begins later than the snapshots here reach';
+    state = await fetchState(minSlot, why);
+  }
+  await closeGap(storage, state.machine.appliedUpTo);
+  const checksums = new Checksums();
+  const saved = await parts.logNotes.readChecksums();
+  const execute = () => {
+    checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
+    const [fromSlot, lastSlot] = [state.machine.appliedUpTo, storage.recovered.decidedUpTo];
+    const work = parts.work.begin('replay', Math.max(0, lastSlot - fromSlot));
+    const onSlot = (slot: Slot) => {
+      work.done = slot - fromSlot;
+      onProgress(`it executes its log: slot ${slot} of ${lastSlot}`);
+    };
+    return withSlabsReady(() => replay(storage, state, { checksums, onSlot }));
+  };
+  const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
+    // Damaged entries below a snapshot matter only when the snapshot is gone.
+    if (!(error instanceof EntryDamagedError)) throw error;
+    state = await fetchState(error.slot, `the snapshot above it is gone: ${error.message}`);
+    return execute();
+  });
+  if (quarantine !== null) await leaveQuarantine(loaded.dataDir, quarantine);
+  return {
+    machine: state.machine,
+    configuration,
+    configurationFrom,
+    core: stateOfCore(storage, state.machine.appliedUpTo),
+    checksums,
+    oddAt: await parts.logNotes.readOddAt(),
+    differing: await parts.logNotes.readDiffering(),
+  };
+
+  async function fetchState(minSlot: Slot, why: string): Promise<InstalledState> {
+    onProgress(`it fetches a snapshot of slot ${minSlot} or later from a peer, because ${why}`);
+    logger.warn({ minSlot }, `fetching a snapshot from a peer, because ${why}`);
+    const fetched = await parts.fetch(minSlot);
+    await storage.installSnapshot(fetched.machine.appliedUpTo);
+    return fetched;
+  }
+}
+
+/**
+ * Handles a node that ended after it had fetched a peer's snapshot and before its log said so: the slots between log
+ * and snapshot are only in the snapshot. (A snapshot that the node took itself never reaches further than its log.)
+ */
+async function closeGap(storage: Storage, snapshotSlot: Slot): Promise<void> {
+  const { decidedUpTo, accepted } = storage.recovered;
+  let reached = decidedUpTo;
+  for (const { slot } of accepted) if (slot === reached + 1) reached = slot;
+  if (snapshotSlot > reached) await storage.installSnapshot(snapshotSlot);
+}
+
+/** Applies the decided entries of the log. Returns the configuration in force afterwards, and a slot from which it certainly is. */
+async function replay(
+  storage: Storage,
+  { machine, configuration }: InstalledState,
+  { checksums, onSlot }: { readonly checksums: Checksums; readonly onSlot: (slot: Slot) => void },
+): Promise<{ configuration: Configuration; fromSlot: Slot }> {
+  let current = configuration;
+  let fromSlot = machine.appliedUpTo + 1;
+  // New buffers would cost page faults and full collections. The machine copies what it keeps.
+  const memory = Buffer.allocUnsafeSlow(REPLAY_BYTES);
+  while (machine.appliedUpTo < storage.recovered.decidedUpTo) {
+    onSlot(machine.appliedUpTo);
+    const entries = await storage.readEntries(machine.appliedUpTo + 1, REPLAY_BYTES, memory);
+    for (const { slot, value } of entries) {
+      machine.apply(slot, value);
+      checksums.note(slot, machine.checksum);
+      const next = configurationAfter(current, value);
+      if (next !== current) fromSlot = slot + 1;
+      current = next;
+    }
+  }
+  return { configuration: current, fromSlot };
+}
+
+/** The snapshot may cover slots that the log does not know to be decided. */
+function stateOfCore({ recovered }: Storage, appliedUpTo: Slot): RecoveredState {
+  const decidedUpTo = Math.max(recovered.decidedUpTo, appliedUpTo);
+  return {
+    promised: recovered.promised,
+    decidedUpTo,
+    accepted: recovered.accepted.filter(({ slot }) => slot > decidedUpTo),
+    faulty: recovered.faulty.filter(({ slot }) => slot > decidedUpTo),
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * The snapshot that a cluster begins with when it is restored from a backup. Each first member has the same snapshot
+ * file before its first start, and the file's digest in its configuration. So no member can start empty, and no
+ * majority can decide slots that the snapshot already covers for the others. The machine is taken over,
+ * but not the identity of the cluster that it came from.
+ */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { rm, stat } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { encodeConfiguration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import { DataDamagedError, WHEN_REPLACED } from '../../storage/errors.ts';
+import type { SnapshotStore } from '../../storage/snapshot-store.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
+import type { LoadedConfig, Seed } from './load-config.ts';
+import { leaveSlotZero, machineOfSeed } from './seed-content.ts';
+
+/** Call this before the state is read. It makes the seed the first snapshot of a node that has no data yet. Throws DataDamagedError. */
+export async function plantSeed({
+  loaded,
+  storage,
+  store,
+  work,
+  onProgress,
+}: {
+  readonly loaded: LoadedConfig;
+  readonly storage: Pick<Storage, 'firstSlot' | 'recovered'>;
+  readonly store: SnapshotStore;
+  readonly work: WorkMeter;
+  /** Receives a description of what the node is doing. */
+  readonly onProgress: (doing: string) => void;
+}): Promise<void> {
+  const { seed, config } = loaded;
+  if (seed === null) return;
+  const { decidedUpTo, accepted } = storage.recovered;
+  const isBlank = storage.firstSlot === 1 && decidedUpTo === 0 && accepted.length === 0;
+  if (isBlank && (await store.latest()).snapshot === null) {
+    onProgress('it reads the snapshot that the cluster begins with');
+    const machine = await read(seed, work);
+    const first = firstConfiguration(config.members);
+    const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
+    const configuration = encodeConfiguration({ ...first, nextMemberSlot });
+    const view = machine.snapshot();
+    const chunks = counted(view.chunks(), work.begin('write', view.estimatedBytes));
+    await store.write({ slot: seed.slot, configuration, chunks });
+  }
+  await rm(seed.path, { force: true });
+}
+
+async function read({ path, slot, sha256, revisionBump }: Seed, work: WorkMeter): Promise<KeyValueMachine> {
+  const hash = createHash('sha256');
+  const checked = work.begin('check', null);
+  try {
+    checked.total = (await stat(path)).size;
+    await pipeline(counted(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
+  } catch (cause) {
+    throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
+  }
+  if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 is not the one of the configuration');
+  const machine = await machineOfSeed(path, revisionBump, work.begin('import', checked.total)).catch((cause: Error) => {
+    throw unusable(path, `its content is refused: ${cause.message}`, cause);
+  });
+  // An earlier release may have begun the generation at slot 0.
+  if (slot === 1) leaveSlotZero(machine);
+  if (machine.appliedUpTo !== slot) throw unusable(path, `it is of slot ${machine.appliedUpTo}, not ${slot}`);
+  return machine;
+}
+
+function unusable(path: string, what: string, cause?: Error): DataDamagedError {
+  return new DataDamagedError(
+    `this node must begin with the snapshot ${path}, and ${what}. It does not start without: it would contradict the others. ` +
+      `If it never ran, put the file there again; else replace the node: ${WHEN_REPLACED}.`,
+    cause && { cause },
+  );
+}
+
+/** Call this after the state is read. A state older than the seed cannot be this cluster's. Throws DataDamagedError. */
+export function refuseLessThanSeed(seed: Seed | null, appliedUpTo: number): void {
+  if (seed === null || appliedUpTo >= seed.slot) return;
+  throw new DataDamagedError(
+    `this cluster begins with slot ${seed.slot}, and what this node has reaches slot ${appliedUpTo} only: it must not vote. Replace it: ${WHEN_REPLACED}.`,
+  );
+}

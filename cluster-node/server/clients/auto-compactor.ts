@@ -1,0 +1,65 @@
+/**
+ * Compacts the history without a client: the leader proposes an ordinary compaction. Every node notes when it had
+ * which revision, so a new leader continues the schedule. A node applies a revision only after it was made, so delays
+ * and restarts can only keep more history than was asked for.
+ */
+import type { NodePort } from '../api/port.ts';
+import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
+
+const CHECK_MS = 1000;
+const PROPOSAL_MS = 5000;
+/** History is dropped in steps of this share of what is kept, because each compaction costs a pass over all versions. */
+const STEP_RATIO = 0.1;
+
+type Port = Pick<NodePort, 'machine' | 'propose'>;
+
+export class AutoCompactor {
+  readonly #port: Port;
+  readonly #rule: AutoCompaction;
+  /** Oldest first. */
+  readonly #noted: { readonly atMs: number; readonly revision: number }[] = [];
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
+  #isProposing = false;
+
+  constructor(port: Port, rule: AutoCompaction) {
+    this.#port = port;
+    this.#rule = rule;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number, leads: () => boolean): void {
+    if (nowMs - this.#checkedAtMs < CHECK_MS) return;
+    this.#checkedAtMs = nowMs;
+    const rule = this.#rule;
+    const due = rule.mode === 'periodic' ? this.#dueByAge(rule.retentionMs, nowMs) : this.#dueByCount(rule.revisions);
+    if (due === null || due <= this.#oldestRevision || this.#isProposing || !leads()) return;
+    this.#isProposing = true;
+    // A failed proposal is repeated at the next check.
+    void this.#port
+      .propose({ kind: 'compact', request: { revision: BigInt(due), physical: false } }, PROPOSAL_MS)
+      .catch(() => {})
+      .finally(() => {
+        this.#isProposing = false;
+      });
+  }
+
+  get #oldestRevision(): number {
+    return Math.max(1, this.#port.machine.history.compactedUpTo);
+  }
+
+  #dueByAge(retentionMs: number, nowMs: number): number | null {
+    const noted = this.#noted;
+    const last = noted.at(-1);
+    if (last === undefined || nowMs - last.atMs >= retentionMs * STEP_RATIO)
+      noted.push({ atMs: nowMs, revision: this.#port.machine.revision });
+    const due = noted.findLast(({ atMs }) => nowMs - atMs >= retentionMs);
+    if (due === undefined) return null;
+    noted.splice(0, noted.indexOf(due));
+    return due.revision;
+  }
+
+  #dueByCount(revisions: number): number | null {
+    const due = this.#port.machine.revision - revisions;
+    return due - this.#oldestRevision >= revisions * STEP_RATIO ? due : null;
+  }
+}

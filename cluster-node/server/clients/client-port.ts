@@ -1,0 +1,335 @@
+/** The node as the client API (api/) sees it. Requests wait here until they are answered. */
+import { type NodePort, NodeUnavailableError, type Requester, type SnapshotSource } from '../api/port.ts';
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
+import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { RequestId } from '../../shared/contract/cluster/peer.ts';
+import { encodeCommand, type Operation } from '../../kv/command.ts';
+import type { OperationResult } from '../../kv/execute.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import { hasPut } from '../../kv/transaction.ts';
+import { Watches } from '../../kv/watches.ts';
+import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { LoadedConfig } from '../birth/load-config.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { CoreLoop } from '../loop/core-loop.ts';
+import type { LogDisk } from '../loop/log-disk.ts';
+import type { PeerLinks } from '../loop/peer-links.ts';
+import type { Handover } from '../members/handover.ts';
+import type { LeaderPlacement } from '../members/leader-placement.ts';
+import type { MemberChanges } from '../members/member-changes.ts';
+import type { Membership } from '../members/membership.ts';
+import { AutoCompactor } from './auto-compactor.ts';
+import { CaughtUpWatch } from './caught-up.ts';
+import { LeaseWarden } from './lease-warden.ts';
+import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
+import { ThreadedPasswords } from './passwords.ts';
+import type { PendingCalls } from './pending.ts';
+import type { MemoryWatch } from '../telemetry/memory-watch.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
+import type { ServingGate } from './serving-gate.ts';
+import { snapshotSource } from './snapshot-source.ts';
+import { Stamper } from './stamper.ts';
+import type { LargeWrites } from '../state/large-writes.ts';
+import type { ReplicaCheck } from '../state/replica-check.ts';
+import type { StateKeeper } from '../state/state-keeper.ts';
+import { isOnlyGeneration, mayProposeOwn } from './own-proposals.ts';
+
+/** Maximum number of client requests that may wait at this node; further ones are told to try later. */
+const MAX_PENDING_CALLS = 20_000;
+/** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
+const TIME_TO_ANSWER_MS = 250;
+
+export const activatedAlarm = {
+  kind: 'activated',
+  text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm ends it',
+} as const;
+
+export interface ClientPortParts {
+  readonly config: Pick<
+    NodeConfig,
+    'clusterId' | 'generation' | 'seed' | 'electionTimeoutMs' | 'autoCompaction' | 'recordChanges'
+  >;
+  readonly self: MemberAddress;
+  readonly boot: number;
+  readonly meters: NodeMeters;
+  readonly pending: PendingCalls;
+  readonly membership: Pick<Membership, 'configuration' | 'members' | 'slots'>;
+  /** Its machine is replaced when a snapshot comes from a peer. */
+  readonly state: Pick<StateKeeper, 'machine'>;
+  readonly check: Pick<ReplicaCheck, 'isOdd'>;
+  readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
+  readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'isBacklogged'>;
+  readonly storage: Pick<Storage, 'dataBytes'>;
+  readonly logDisk: LogDisk;
+  readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
+  readonly handover: Handover;
+  readonly placement: Pick<LeaderPlacement, 'choose'>;
+  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
+  readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
+  readonly alarms: Alarms;
+  readonly memberChanges: MemberChanges;
+  /** What only the metrics need. */
+  readonly metricSources: () => Pick<MetricSources, 'host' | 'probes'> & { loaded: Pick<LoadedConfig, 'certificates'> };
+}
+
+export class ClientPort implements NodePort {
+  readonly watches: Watches;
+  readonly passwords = new ThreadedPasswords();
+  readonly leases: LeaseWarden;
+  readonly stamper: Stamper;
+  isStopping = false;
+  readonly #parts: ClientPortParts;
+  readonly #caughtUp: CaughtUpWatch;
+  readonly #compactor: AutoCompactor | undefined;
+  readonly #leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
+
+  constructor(parts: ClientPortParts) {
+    this.#parts = parts;
+    this.leases = new LeaseWarden(this, {
+      ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
+      leads: this.#leads,
+      tellPeers: (leaseAges) => {
+        for (const member of parts.membership.slots)
+          if (member !== parts.self.memberSlot) parts.links.sendCall(member, { leaseAges });
+      },
+    });
+    this.stamper = new Stamper(this, {
+      isWanted: parts.config.recordChanges ?? false,
+      nowMs: () => performance.now(),
+      nowUnixMs: () => Date.now(),
+      leads: this.#leads,
+      tell: (member, unixMs) => parts.links.sendCall(member, { unixMs }),
+    });
+    this.#caughtUp = new CaughtUpWatch({
+      read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
+      hasLeader: () => this.#refusal() === null && parts.loop.status().believedLeader !== 0,
+      nowMs: () => performance.now(),
+      nowUnixMs: () => Date.now(),
+    });
+    const { autoCompaction } = parts.config;
+    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction);
+    this.watches = new Watches({
+      history: () => this.machine.history,
+      nowMs: () => performance.now(),
+      later: (delayMs, run) => void (delayMs < 1 ? setImmediate(run) : setTimeout(run, delayMs)),
+    });
+  }
+
+  /** The machine has applied everything up to this slot. */
+  onApplied(slot: Slot): void {
+    this.#parts.pending.appliedUpTo(slot);
+    this.watches.onApplied();
+    this.#parts.links.expectAt(this.machine.admin.places);
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    this.#parts.pending.expire();
+    this.leases.tick(nowMs);
+    this.stamper.tick(nowMs);
+    this.#compactor?.tick(nowMs, this.#leads);
+    this.#caughtUp.tick();
+    const { alarms } = this.#parts;
+    if (this.machine.admin.alarms.length === 0)
+      alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
+    else alarms.raise(activatedAlarm);
+  }
+
+  /** For one sample of the flight record. */
+  takeFigures() {
+    return {
+      pendingRequests: this.#parts.pending.size,
+      watchers: this.watches.size,
+      generation: this.generation,
+      caughtUpAtUnixMs: this.#caughtUp.take(),
+    };
+  }
+
+  get clusterId(): string {
+    return this.#parts.config.clusterId;
+  }
+
+  get generation(): number {
+    return this.#parts.config.generation?.number ?? 1;
+  }
+
+  get takenBackTo(): Slot {
+    return this.#parts.config.generation?.takenBackTo ?? 0;
+  }
+
+  get self(): MemberAddress {
+    return this.#parts.self;
+  }
+
+  get members(): readonly Member[] {
+    return this.#parts.membership.members;
+  }
+
+  get machine(): KeyValueMachine {
+    return this.#parts.state.machine;
+  }
+
+  /** As in etcd: no lease may expire just because of a failover. */
+  get minLeaseSeconds(): number {
+    return Math.ceil((1.5 * this.#parts.config.electionTimeoutMs) / 1000);
+  }
+
+  leaseSecondsLeft(id: bigint): number | null {
+    return this.leases.secondsLeft(id);
+  }
+
+  get leaderBallot(): Ballot {
+    return this.#parts.loop.leaderBallot;
+  }
+
+  get nextMemberSlot(): MemberSlot {
+    return this.#parts.membership.configuration.nextMemberSlot;
+  }
+
+  changeMembers(change: ConfigurationChange, timeoutMs: number) {
+    return this.#parts.memberChanges.request(change, timeoutMs);
+  }
+
+  isConnected(member: MemberSlot): boolean {
+    return this.#parts.links.isConnected(member);
+  }
+
+  releaseOf(member: MemberSlot) {
+    return this.#parts.links.releaseOf(member);
+  }
+
+  get hasLargeWrites(): boolean {
+    return this.#parts.largeWrites.wereMade;
+  }
+
+  get isShut(): boolean {
+    return this.#parts.gate.isShut;
+  }
+
+  admission(): Promise<void> | null {
+    return this.#parts.gate.admission();
+  }
+
+  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+    if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
+    // The request needs a leader anyway, and by then the others have told their clocks.
+    const deadlineMs = performance.now() + timeoutMs;
+    return this.readBarrier(timeoutMs, by).then(
+      () => this.#propose(operation, Math.max(0, deadlineMs - performance.now()), by),
+      (error: NodeUnavailableError) => {
+        this.#parts.meters.tally.onWriteFailed(error.reason);
+        throw error;
+      },
+    );
+  }
+
+  #propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+    const { pending, loop, meters } = this.#parts;
+    const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
+    if (refusal) {
+      meters.tally.onWriteFailed(refusal.reason);
+      return Promise.reject(refusal);
+    }
+    const { sequence, acknowledgedBelow } = pending.next();
+    const request = this.requestId(sequence);
+    const stamp = this.stamper.stamp(by?.author);
+    const value = encodeCommand({ request, acknowledgedBelow, user: by?.user, stamp }, operation);
+    meters.tally.counts.requestBytes += value.length;
+    const result = pending.proposal(sequence, timeoutMs);
+    loop.submit({ kind: 'propose', request, value, waitMs: leaderWaitMs(timeoutMs, by) });
+    return result;
+  }
+
+  readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void> {
+    const refusal = this.#refusal();
+    return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
+  }
+
+  status() {
+    const { believedLeader, decidedUpTo, appliedUpTo } = this.#parts.loop.status();
+    return { believedLeader, decidedUpTo, appliedUpTo };
+  }
+
+  async handOver(to: MemberSlot, timeoutMs: number) {
+    this.#parts.placement.choose(to);
+    return (await this.#parts.handover.to(to, timeoutMs)).outcome;
+  }
+
+  troubles() {
+    const { loop, logDisk, memory, check } = this.#parts;
+    const { peers } = loop.status();
+    return this.members.map(({ nodeId, memberSlot }) => {
+      const isFull = peers.some((peer) => peer.member === memberSlot && peer.isDiskFull);
+      const noSpace = memberSlot === this.self.memberSlot ? logDisk.isFull || memory.isShort : isFull;
+      return { nodeId, noSpace, corrupt: check.isOdd(memberSlot) };
+    });
+  }
+
+  snapshot(): SnapshotSource {
+    const { membership, state } = this.#parts;
+    const { configuration } = membership;
+    return snapshotSource(state.machine, { clusterId: this.clusterId, configuration });
+  }
+
+  metrics(): string {
+    const { self, state, meters, pending, loop, storage, logDisk } = this.#parts;
+    const { host, probes, loaded } = this.#parts.metricSources();
+    return nodeMetrics({
+      clusterId: this.clusterId,
+      self,
+      meters,
+      machine: state.machine,
+      core: loop.status(),
+      pendingCalls: pending.size,
+      watchers: this.watches.size,
+      dataBytes: storage.dataBytes,
+      quotaBytes: this.#parts.memory.quotaBytes,
+      isDiskFull: logDisk.isFull,
+      host,
+      probes,
+      certificatesEndAtUnixMs: loaded.certificates.loaded.expireAtUnixMs,
+    });
+  }
+
+  get meter(): ClientMeter {
+    return this.#parts.meters.tally.clients;
+  }
+
+  observe(kind: 'write' | 'read', latencyMs: number): void {
+    this.#parts.meters.observe(kind, latencyMs);
+  }
+
+  requestId(sequence: number): RequestId {
+    const { self, boot } = this.#parts;
+    return { origin: self.memberSlot, boot, sequence };
+  }
+
+  #refusal(): NodeUnavailableError | null {
+    // A removed member could still forward requests for a while, but its clients should move to the remaining members.
+    if (this.isStopping || this.isShut || !this.#isMember() || this.#parts.links.isOvertaken)
+      return new NodeUnavailableError('stopping', false);
+    const { pending, logDisk, loop } = this.#parts;
+    const isBusy = pending.size >= MAX_PENDING_CALLS || logDisk.isBacklogged || loop.isBacklogged;
+    return isBusy ? new NodeUnavailableError('busy', false) : null;
+  }
+
+  #isMember(): boolean {
+    const { self, membership } = this.#parts;
+    return membership.slots.includes(self.memberSlot);
+  }
+
+  #refusalOfChange({ kind, request }: Operation): NodeUnavailableError | null {
+    const { logDisk, memory, state, loop } = this.#parts;
+    const isPut = kind === 'put' || (kind === 'txn' && hasPut(request));
+    // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.
+    const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCompactedWhole));
+    const isRefused = isTooMuch || (logDisk.isFull && loop.status().role === 'leader');
+    return isRefused ? new NodeUnavailableError('noSpace', false) : null;
+  }
+}
+
+function leaderWaitMs(timeoutMs: number, by: Pick<Requester, 'isPatient'> | undefined): number {
+  return by?.isPatient ? timeoutMs - TIME_TO_ANSWER_MS : 0;
+}

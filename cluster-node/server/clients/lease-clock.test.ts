@@ -1,0 +1,106 @@
+import { expect, test } from 'vitest';
+import { Leases } from '../../kv/leases.ts';
+import { LeaseClock } from './lease-clock.ts';
+
+const FIRST_BALLOT = 1;
+
+/** Checks four times a second, as a node does, and returns the times at which a lease expired. */
+function ends(clock: LeaseClock, leases: Leases, times: { from: number; to: number; ballot?: number }) {
+  const found: [number, bigint][] = [];
+  for (let nowMs = times.from; nowMs <= times.to; nowMs += 250)
+    for (const { id } of clock.look(leases, times.ballot ?? FIRST_BALLOT, nowMs)) {
+      found.push([nowMs, id]);
+      leases.remove(id);
+    }
+  return found;
+}
+
+test('a lease is over when its time has passed since the last renewal that was seen', () => {
+  const leases = new Leases();
+  const clock = new LeaseClock();
+  leases.grant({ id: 1n, ttl: 2, renewedAt: 10 });
+  leases.grant({ id: -2n, ttl: 5, renewedAt: 11 });
+  expect(ends(clock, leases, { from: 1000, to: 2500 })).toEqual([]);
+  leases.grant({ id: 3n, ttl: 9, renewedAt: 12 });
+  expect(Array.from(leases.all(), (lease) => clock.secondsLeft(lease))).toEqual([0, 3, null]);
+  leases.remove(3n);
+  leases.renew(1n, 12);
+  expect(ends(clock, leases, { from: 2750, to: 9000 })).toEqual([
+    [4750, 1n],
+    [6000, -2n],
+  ]);
+});
+
+function leasesOf(...ttls: number[]): Leases {
+  const leases = new Leases();
+  for (const ttl of ttls) leases.grant({ id: BigInt(ttl), ttl, renewedAt: 10 });
+  return leases;
+}
+
+test('a new leader keeps the time used, and gives holders five seconds to reconnect', () => {
+  const [clock, leases] = [new LeaseClock(), leasesOf(20, 60)];
+  ends(clock, leases, { from: 0, to: 18_750 });
+  expect(ends(clock, leases, { from: 19_000, to: 90_000, ballot: 2 })).toEqual([
+    [24_000, 20n],
+    [60_000, 60n],
+  ]);
+});
+
+test('leases end although the leader changes every second', () => {
+  const [clock, leases] = [new LeaseClock(), leasesOf(2, 6, 20)];
+  const turns = Array.from({ length: 60 }, (_, at) => ({ from: at * 1000, to: at * 1000 + 750, ballot: at + 1 }));
+  expect(turns.flatMap((turn) => ends(clock, leases, turn))).toEqual([
+    [5000, 2n],
+    [12_000, 6n],
+    [30_000, 20n],
+  ]);
+});
+
+test('time without a leader does not count', () => {
+  const [clock, leases] = [new LeaseClock(), leasesOf(20)];
+  ends(clock, leases, { from: 0, to: 5000 });
+  ends(clock, leases, { from: 5250, to: 99_750, ballot: 0 });
+  expect(ends(clock, leases, { from: 100_000, to: 130_000 })).toEqual([[115_000, 20n]]);
+});
+
+test('a restarted node learns the time used from few figures, nearly all of it and never more', () => {
+  const [clock, leases, restarted, copies] = [new LeaseClock(), new Leases(), new LeaseClock(), new Leases()];
+  for (let at = 1; at <= 900; at++) {
+    for (const table of [leases, copies]) table.grant({ id: BigInt(at), ttl: 1000, renewedAt: at });
+    clock.look(leases, FIRST_BALLOT, at * 500);
+  }
+  expect(clock.ages().length).toBeLessThan(150);
+  restarted.look(copies, FIRST_BALLOT, 0);
+  restarted.hear(clock.ages());
+  restarted.look(copies, FIRST_BALLOT, 500);
+  for (const copy of [...copies.all()].slice(0, -1)) {
+    const used = (900 - copy.renewedAt) / 2;
+    expect(restarted.secondsLeft(copy)).toBeGreaterThanOrEqual(Math.floor(1000 - used));
+    expect(restarted.secondsLeft(copy)).toBeLessThanOrEqual(1000 - 0.93 * used);
+  }
+});
+
+test('time in which the node stood still does not count: nobody could renew them meanwhile', () => {
+  const leases = new Leases();
+  const clock = new LeaseClock();
+  leases.grant({ id: 1n, ttl: 3, renewedAt: 10 });
+  expect(ends(clock, leases, { from: 0, to: 2000 })).toEqual([]);
+  expect(ends(clock, leases, { from: 60_000, to: 70_000 })).toEqual([[60_500, 1n]]);
+});
+
+test('many leases are looked at bit by bit, and each of them in its turn', () => {
+  const leases = new Leases();
+  const clock = new LeaseClock();
+  for (let id = 1; id <= 5000; id++) leases.grant({ id: BigInt(id), ttl: 1, renewedAt: id });
+  const found: number[] = [];
+  for (let nowMs = 0; nowMs < 2000; nowMs += 10) {
+    const ended = clock.look(leases, FIRST_BALLOT, nowMs);
+    expect(ended.length).toBeLessThanOrEqual(1000);
+    for (const { id } of ended) {
+      leases.remove(id);
+      found.push(nowMs);
+    }
+  }
+  expect(found).toHaveLength(5000);
+  expect(found[0]).toBeGreaterThanOrEqual(1000);
+});

@@ -1,0 +1,68 @@
+/** The probes that this node makes of its peers' client ports, and its note of those that it has reached. */
+import { readFileSync } from 'node:fs';
+import net from 'node:net';
+import { join } from 'node:path';
+import tls from 'node:tls';
+import * as z from 'zod';
+import { Prober, type ProberParts, type ProbeTarget } from '../../shared/contract/clients/prober.ts';
+import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients/probes.ts';
+import { PROBE_CURVE, probeOver } from '../../shared/formats/probe-call.ts';
+import { replaceFile } from '../../storage/files.ts';
+import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
+import type { LoadedConfig } from '../birth/load-config.ts';
+
+export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
+
+export function createProber(loaded: ProbingConfig, onChange: NonNullable<ProberParts['onChange']>): Prober {
+  const path = join(loaded.dataDir, WATCHED_PORTS_FILE);
+  const connect = connector(loaded, 'h2');
+  const options = { isTls: loaded.clientTls !== null, timeoutMs: probeTimeoutMs(loaded.config.electionTimeoutMs) };
+  let writing = Promise.resolve();
+  return new Prober({
+    call: (target) => probeOver(connect(target), options),
+    nowMs: () => performance.now(),
+    watched: readNote(path),
+    onWatched: (watched) => {
+      // A note that is lost is learned again, so it needs no sync, and a failing disk has its own alarm.
+      writing = writing.then(() => replaceFile(path, JSON.stringify(watched))).catch(() => undefined);
+    },
+    onChange,
+  });
+}
+
+function readNote(path: string): string[] {
+  try {
+    return z.array(z.string()).parse(JSON.parse(readFileSync(path, 'utf8')));
+  } catch {
+    return [];
+  }
+}
+
+/** The node shows its peer certificate, which is of the clients' authority, and names no user. */
+export function connector(
+  { peerTls, clientTls }: ProbingConfig,
+  protocol: string,
+): (target: Pick<ProbeTarget, 'address' | 'clientPort'>) => net.Socket {
+  if (clientTls === null) return ({ address, clientPort }) => net.connect({ host: address, port: clientPort }).unref();
+  // Parsing the certificates costs as much as the handshake.
+  let secureContext: tls.SecureContext | null = null;
+  for (const texts of [peerTls, clientTls]) texts.onChange?.(() => (secureContext = null));
+  return ({ address, clientPort }) => {
+    secureContext ??= tls.createSecureContext({
+      ca: [clientTls.ca, ...(clientTls.trust?.roots ?? [])],
+      cert: peerTls.cert,
+      key: peerTls.key,
+      ecdhCurve: PROBE_CURVE,
+    });
+    return tls
+      .connect({
+        host: address,
+        port: clientPort,
+        secureContext,
+        ALPNProtocols: [protocol],
+        servername: PROBE_SERVER_NAME,
+        checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate),
+      })
+      .unref();
+  };
+}

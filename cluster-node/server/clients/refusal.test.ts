@@ -1,0 +1,118 @@
+import { describe, expect, test } from 'vitest';
+import type { ClientsSample } from '../../shared/contract/clients/client-calls.ts';
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import { clientKey } from '../../shared/contract/clients/traffic.ts';
+import { authErrors, type EtcdError, etcdErrors } from '../../kv/errors.ts';
+import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
+import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
+import { refusalIn } from './refusal.ts';
+
+type Row = ClientsSample['top'][number];
+
+const denied: Row = {
+  address: '10.0.0.7',
+  certificate: 'api',
+  user: 'ann',
+  calls: { denied: 20 },
+  receivedBytes: 0,
+  sentBytes: 0,
+  refusedHandshakes: {},
+  lastFailure: { method: 'KV/Put', outcome: 'denied' },
+  servedMsAgo: null,
+  failedMsAgo: 100,
+  failingForMs: 5000,
+};
+const atHandshake = { calls: {}, lastFailure: null, refusedHandshakes: { expired: 5 } };
+const timedOut = { lastFailure: { method: 'KV/Put', outcome: 'timedOut' } } as const;
+
+function among(rows: readonly Partial<Row>[], calls: Row['calls'] = {}, unchangedMs = 0) {
+  const top = rows.map((row) => ({ ...denied, ...row }));
+  return refusalIn({ top, recent: { calls, refusedHandshakes: {} }, failedMsAgo: 100, series: [] }, unchangedMs);
+}
+
+test.each<[string, Partial<Row>, string | undefined]>([
+  ['keeps failing', {}, 'denied'],
+  ['has only begun to fail', { failingForMs: 2000 }, undefined],
+  ['failed in one burst', { failingForMs: 6000, failedMsAgo: 5500 }, undefined],
+  ['failed twice', { calls: { denied: 2 } }, undefined],
+  ['has given up', { failingForMs: 60_000, failedMsAgo: 11_000 }, undefined],
+  ['is a console', { certificate: CONSOLE_USER }, undefined],
+  ['fails in the handshake', atHandshake, 'handshake'],
+  ['finds the port full', { ...atHandshake, refusedHandshakes: { overLimit: 9 } }, 'connectionLimit'],
+  ['only checks the port', { ...atHandshake, refusedHandshakes: { slow: 9 } }, undefined],
+  ['times out', timedOut, 'timedOut'],
+  ['timed out in an outage that is over', { ...timedOut, failingForMs: 30_000, failedMsAgo: 3000 }, undefined],
+])('a client that %s', (_, row, reason) => {
+  expect(among([row])?.reason).toBe(reason);
+});
+
+test('a client that never worked does not hide one that has stopped working', () => {
+  const stopped = { servedMsAgo: 9000, failingForMs: 8900 };
+  expect(among([atHandshake, stopped])).toEqual({ reason: 'denied', forMs: 8900, wasServed: true });
+});
+
+test('calls that the node refuses for its own reasons count although their client is served in between', () => {
+  const served = { servedMsAgo: 10, failingForMs: null };
+  expect(among([served], { ok: 900, overloaded: 6 })?.reason).toBe('overloaded');
+  expect(among([served], { ok: 900, overloaded: 1, denied: 50 })).toBeNull();
+});
+
+test('a client that may only read counts while nobody writes', () => {
+  const reader = { servedMsAgo: 10, failingForMs: null };
+  expect(among([reader], { ok: 9, denied: 9 }, 6000)?.reason).toBe('denied');
+  expect(among([reader], { ok: 9, denied: 9 }, 1000)).toBeNull();
+});
+
+describe('as the meter counts them', () => {
+  const put = new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
+
+  function call(meter: ClientMeter, host: number, error: EtcdError | null): void {
+    const client = { address: `10.0.0.${host}`, certificate: 'api', user: null };
+    const counted = new CountedCall(meter, put, { key: clientKey(client), client });
+    if (error === null) counted.succeeded();
+    else counted.failed(error);
+  }
+
+  /** The refusal at the end of each second. */
+  function during(length: number, act: (meter: ClientMeter, second: number) => void) {
+    let nowMs = 0;
+    const meter = new ClientMeter(() => nowMs);
+    return Array.from({ length }, (_, second) => {
+      act(meter, second);
+      nowMs += 1000;
+      meter.endSecond();
+      return refusalIn({ ...meter.sample(0), series: meter.failureSeries() }, 0);
+    });
+  }
+
+  test('a client that backs off fails without a break, until it is served or its next attempt is overdue', () => {
+    const attempts = new Set([0, 1, 3, 5, 9, 16, 26, 43, 70, 113, 181, 291, 435]);
+    const backOff = (meter: ClientMeter, second: number) => {
+      if (attempts.has(second)) meter.onHandshakeRefused('10.0.0.7', 'expired');
+    };
+    const found = during(600, backOff);
+    expect(new Set(found.slice(3, 585).map((one) => one?.reason))).toEqual(new Set(['handshake']));
+    expect([found[500]?.forMs, found[585]]).toEqual([501_000, null]);
+    const mended = during(200, (meter, second) => (second === 190 ? call(meter, 7, null) : backOff(meter, second)));
+    expect(mended.slice(189, 191).map((one) => one?.reason)).toEqual(['handshake', undefined]);
+  });
+
+  test('many clients that each call once a minute fail together, but not beside one that is served', () => {
+    const pods = (meter: ClientMeter, second: number) =>
+      call(meter, second % 60, second < 60 ? null : authErrors.userEmpty);
+    const found = during(180, pods);
+    expect(found.map((one) => one?.reason).lastIndexOf(undefined)).toBe(62);
+    expect(found.at(-1)).toEqual({ reason: 'unauthenticated', forMs: 120_000, wasServed: true });
+    const beside = during(180, (meter, second) => {
+      pods(meter, second);
+      call(meter, 99, null);
+    });
+    expect(new Set(beside)).toEqual(new Set([null]));
+  });
+
+  test('a client whose calls are all too many has failed since the first of them', () => {
+    const found = during(40, (meter, second) => call(meter, 7, second < 10 ? null : etcdErrors.tooManyRequests));
+    expect(found.at(-1)).toEqual({ reason: 'overloaded', forMs: 30_000, wasServed: true });
+  });
+});

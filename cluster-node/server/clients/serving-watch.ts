@@ -1,0 +1,113 @@
+/** Probes the peers' client ports, and reports what this node knows about whether clients are served. */
+import type { Logger } from 'pino';
+import { stops } from '../../shared/contract/common/alarms.ts';
+import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
+import type { Prober, ProbeTarget } from '../../shared/contract/clients/prober.ts';
+import { isBroken, type PathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
+import type { ServingReport } from '../../shared/contract/clients/serving.ts';
+import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { mayBeOfStrangers } from '../../shared/judgement/client-service.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import type { LoadedConfig } from '../birth/load-config.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { Membership } from '../members/membership.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
+import { createProber } from './port-probes.ts';
+import { refusalIn } from './refusal.ts';
+import { Stall } from './stall.ts';
+
+const LOOK_MS = 500;
+
+export interface ServingParts {
+  readonly loaded: LoadedConfig;
+  readonly membership: Pick<Membership, 'members' | 'nameOf'>;
+  readonly alarms: Pick<Alarms, 'list'>;
+  readonly recorder: Pick<Recorder, 'event'>;
+  readonly logger: Logger;
+  readonly status: () => CoreStatus;
+  readonly meters: Pick<NodeMeters, 'tally'>;
+}
+
+export class ServingWatch {
+  readonly #parts: ServingParts;
+  readonly #prober: Prober;
+  /** Spreads the probes of several clusters on one host. */
+  readonly #phaseMs: number;
+  readonly #stall = new Stall();
+  #lookedAtMs = -Infinity;
+  #turn = 0;
+  #changed = { revision: -1, atMs: 0 };
+
+  constructor(parts: ServingParts) {
+    this.#parts = parts;
+    this.#prober = createProber(parts.loaded, (...change) => this.#tell(...change));
+    this.#phaseMs = Number.parseInt(parts.loaded.config.clusterId.slice(2), 36) % PROBE_INTERVAL_MS;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number, revision: number): void {
+    const passedMs = nowMs - this.#lookedAtMs;
+    if (passedMs < LOOK_MS) return;
+    this.#lookedAtMs = nowMs;
+    if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
+    const core = this.#parts.status();
+    this.#stall.look(core, passedMs);
+    // Each node goes round its peers, beginning after itself. So every port is called in every turn, at a cost that
+    // does not grow with the cluster.
+    const targets = this.#targets(core);
+    const turn = Math.floor((Date.now() + this.#phaseMs) / PROBE_INTERVAL_MS);
+    const due = turn === this.#turn ? undefined : targets[turn % targets.length];
+    this.#turn = turn;
+    this.#prober.look(targets, (target) => target === due);
+  }
+
+  report(): ServingReport {
+    const { clients } = this.#parts.meters.tally;
+    const counted = { ...clients.sample(0), series: clients.failureSeries() };
+    const lockedOut = clients.lockouts.read(clients.nowMs());
+    const refusal = refusalIn(counted, this.#lookedAtMs - this.#changed.atMs);
+    // A node that has just started knows nobody. Only an empty store then shows that nobody was served before.
+    const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
+    const isOfStrangers =
+      refusal !== null && mayBeOfStrangers(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
+    return {
+      probes: this.#prober.paths,
+      servedMsAgo: counted.servedMsAgo,
+      refusal: isOfStrangers ? null : refusal,
+      refusesPuts: stops(this.#parts.alarms.list(), 'puts'),
+      stalledMs: this.#stall.stalledMs,
+      ...(lockedOut.length > 0 && { lockedOut }),
+      ...clients.writes.read(clients.nowMs()),
+    };
+  }
+
+  unwatchBroken(): number[] {
+    return this.#prober.unwatchBroken();
+  }
+
+  #targets({ believedLeader, peers }: CoreStatus): ProbeTarget[] {
+    const { self, config } = this.#parts.loaded;
+    const voters = this.#parts.membership.members.filter(({ role }) => role === 'voter');
+    const after = voters.filter(({ memberSlot }) => memberSlot > self.memberSlot);
+    const others = [...after, ...voters.filter(({ memberSlot }) => memberSlot < self.memberSlot)];
+    const isUp = (slot: number) => {
+      const heardMsAgo = slot === self.memberSlot ? 0 : peers.find(({ member }) => member === slot)?.heardMsAgo;
+      return (heardMsAgo ?? Infinity) <= silenceLimitMs(config.electionTimeoutMs);
+    };
+    return (others.length > 0 ? others : [self]).map((member) => ({
+      ...member,
+      address: clientAddressOf(member),
+      counts: believedLeader !== 0 && isUp(member.memberSlot) ? 'always' : 'skip',
+    }));
+  }
+
+  #tell({ memberSlot, address, clientPort }: ProbeTarget, state: PathState, before: PathState): void {
+    if (!isBroken(state) && !isBroken(before)) return;
+    const { membership, recorder, logger } = this.#parts;
+    const port = `the client port of ${membership.nameOf(memberSlot)} (${address}:${clientPort})`;
+    const text = state === 'ok' ? `reaches ${port} again` : `gets no answer from ${port}: ${state}`;
+    recorder.event({ kind: 'pathChanged', memberSlot, text });
+    logger[state === 'ok' ? 'info' : 'warn']({ event: 'pathChanged' }, text);
+  }
+}

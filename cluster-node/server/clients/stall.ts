@@ -1,0 +1,34 @@
+/** Measures how long a leader's proposals have waited. Only a commit ends the wait, so a new election does not hide it. */
+import { STALLED_MS } from '../../shared/judgement/client-service.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+
+/** Longer gaps between two looks are time in which this process stood still. */
+const LONGEST_STEP_MS = 1000;
+
+export class Stall {
+  #decidedUpTo = 0;
+  #waitedMs = 0;
+  #idleMs = 0;
+  /** Commits in a row that each ended a stall. From the second on, a commit is no recovery. */
+  #lateCommits = 0;
+
+  /** 0 unless this node leads and has undecided slots, or had them just now. */
+  get stalledMs(): number {
+    const waitingMs = this.#idleMs === 0 ? Math.round(this.#waitedMs) : 0;
+    return Math.max(waitingMs, this.#lateCommits > 1 ? STALLED_MS : 0);
+  }
+
+  look(
+    { role, undecidedSlots, decidedUpTo }: Pick<CoreStatus, 'role' | 'undecidedSlots' | 'decidedUpTo'>,
+    passedMs: number,
+  ): void {
+    const isWaiting = role === 'leader' && undecidedSlots > 0;
+    this.#idleMs = isWaiting ? 0 : this.#idleMs + passedMs;
+    if (decidedUpTo !== this.#decidedUpTo) {
+      this.#lateCommits = this.#waitedMs >= STALLED_MS ? this.#lateCommits + 1 : 0;
+      this.#waitedMs = 0;
+    } else if (isWaiting) this.#waitedMs += Math.min(passedMs, LONGEST_STEP_MS);
+    if (this.#idleMs > STALLED_MS) this.#lateCommits = 0;
+    this.#decidedUpTo = decidedUpTo;
+  }
+}

@@ -1,0 +1,108 @@
+/** Gives this node's commands their time and author, once the cluster records them and all members can read them. */
+import type { NodePort } from '../api/port.ts';
+import { membersBefore } from '../api/upgrading.ts';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { isAtLeast } from '../../shared/contract/cluster/peer-release.ts';
+import { type AuthorText, NODE_AUTHOR } from '../../shared/contract/clients/stamp.ts';
+import type { StoredStamp } from '../../kv/stamps.ts';
+import { MajorityClock } from './majority-clock.ts';
+
+const TELL_EVERY_MS = 5000;
+const PROPOSAL_MS = 5000;
+/** Times are set back if a majority's clocks have been this far behind the last stamp, for this long. */
+const WRONG = { byMs: 60_000, forMs: 600_000 };
+
+type Port = Pick<NodePort, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
+
+interface StamperParts {
+  /** The setting `recordChanges`. */
+  readonly isWanted: boolean;
+  readonly nowMs: () => number;
+  readonly nowUnixMs: () => number;
+  readonly leads: () => boolean;
+  readonly tell: (to: MemberSlot, unixMs: number) => void;
+}
+
+export class Stamper {
+  readonly #clock = new MajorityClock();
+  readonly #port: Port;
+  readonly #parts: StamperParts;
+  /** Only members that are connected. */
+  readonly #toldAtMs = new Map<MemberSlot, number>();
+  #adjustedAtMs = Number.NEGATIVE_INFINITY;
+  #behindSinceMs: number | null = null;
+  #isProposing = false;
+
+  constructor(port: Port, parts: StamperParts) {
+    this.#port = port;
+    this.#parts = parts;
+  }
+
+  /** undefined: the command gets none. */
+  stamp(author: AuthorText = NODE_AUTHOR): StoredStamp | undefined {
+    return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
+  }
+
+  /** This node has heard no other clock since its start, so nothing would correct its own. */
+  get isUnchecked(): boolean {
+    if (this.#clock.hasHeardAnother || !this.#isRecording) return false;
+    const { members, self } = this.#port;
+    return members.some(({ role, memberSlot }) => role === 'voter' && memberSlot !== self.memberSlot);
+  }
+
+  hear(from: MemberSlot, unixMs: number): void {
+    this.#clock.hear(from, unixMs, this.#parts.nowMs());
+    this.#adjustedAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    this.#tellOthers(nowMs);
+    if (!this.#isRecording) return;
+    const { revision, stamps } = this.#port.machine;
+    const isBehind = stamps.lastUnixMs - this.unixMs() > WRONG.byMs && this.#clock.isAgreed;
+    this.#behindSinceMs = isBehind ? (this.#behindSinceMs ?? nowMs) : null;
+    const isWrong = nowMs - (this.#behindSinceMs ?? nowMs) >= WRONG.forMs;
+    // Otherwise nobody could ask for the time between the start of recording and the first write.
+    const lacksTime = revision > Math.max(1, stamps.lastRevision);
+    if (!(isWrong || lacksTime) || this.#isProposing || !this.#parts.leads()) return;
+    this.#isProposing = true;
+    // A failed proposal is repeated at the next tick.
+    void this.#port
+      .propose({ kind: 'clock', request: { wrongUnixMs: isWrong ? stamps.lastUnixMs : 0 } }, PROPOSAL_MS)
+      .catch(() => {})
+      .finally(() => {
+        this.#isProposing = false;
+      });
+  }
+
+  get #isRecording(): boolean {
+    const port = this.#port;
+    return this.#parts.isWanted && (port.machine.stamps.isUsed || membersBefore(port, 'stamps').length === 0);
+  }
+
+  /** The time that a stamp would get now. */
+  unixMs(): number {
+    const nowMs = this.#parts.nowMs();
+    if (nowMs - this.#adjustedAtMs >= 1000) {
+      this.#adjustedAtMs = nowMs;
+      const { self, members } = this.#port;
+      const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
+      this.#clock.adjust({ member: self.memberSlot, unixMs: this.#parts.nowUnixMs() }, voters, nowMs);
+    }
+    return this.#clock.unixMsAt(nowMs);
+  }
+
+  /** Also while this node does not record: the others may have begun. */
+  #tellOthers(nowMs: number): void {
+    const port = this.#port;
+    for (const { memberSlot } of port.members) {
+      const listens = port.isConnected(memberSlot) && isAtLeast(port.releaseOf(memberSlot) ?? 'first', 'stamps');
+      if (!listens || memberSlot === port.self.memberSlot) this.#toldAtMs.delete(memberSlot);
+      else if (nowMs - (this.#toldAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= TELL_EVERY_MS) {
+        this.#toldAtMs.set(memberSlot, nowMs);
+        this.#parts.tell(memberSlot, this.#parts.nowUnixMs());
+      }
+    }
+  }
+}

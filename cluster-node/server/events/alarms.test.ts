@@ -1,0 +1,49 @@
+import { pino } from 'pino';
+import { expect, it } from 'vitest';
+import { alarmKindIn } from '../../shared/contract/calls/earlier-releases.ts';
+import { activatedAlarm } from '../clients/client-port.ts';
+import { LogDisk } from '../loop/log-disk.ts';
+import { MemoryWatch } from '../telemetry/memory-watch.ts';
+import { Alarms } from './alarms.ts';
+
+function watched() {
+  const events: object[] = [];
+  return { events, alarms: new Alarms({ record: (event) => void events.push(event) }) };
+}
+
+it('tells an alarm once for each kind and member, and its end', () => {
+  const { events, alarms } = watched();
+  alarms.raise({ kind: 'peerLog', memberSlot: 2, text: 'first' });
+  alarms.raise({ kind: 'peerLog', memberSlot: 2, text: 'reworded' });
+  alarms.raise({ kind: 'peerLog', memberSlot: 3, text: 'other' });
+  alarms.clear({ kind: 'peerDisk', memberSlot: 2, text: 'never raised' });
+  alarms.clear({ kind: 'peerLog', memberSlot: 3, text: 'it is back' });
+  expect(alarms.list()).toEqual([{ kind: 'peerLog', memberSlot: 2, text: 'reworded' }]);
+  expect(events).toMatchObject([
+    { alarm: { kind: 'peerLog', isOver: false }, memberSlot: 2, text: 'first' },
+    { alarm: { kind: 'peerLog', isOver: false }, memberSlot: 3 },
+    { alarm: { kind: 'peerLog', isOver: true }, memberSlot: 3, text: 'over: it is back' },
+  ]);
+});
+
+it('ends an alarm that is not raised again in time', () => {
+  const { events, alarms } = watched();
+  const raise = (ms: number) => alarms.raiseFor({ kind: 'logUnreadable', text: 'failed' }, { ms, overText: 'reads' });
+  raise(0);
+  raise(3_600_000);
+  alarms.tick(performance.now());
+  expect(alarms.list()).toHaveLength(1);
+  alarms.tick(performance.now() + 3_600_000);
+  expect(alarms.list()).toEqual([]);
+  expect(events).toMatchObject([{ text: 'failed' }, { text: 'over: reads' }]);
+});
+
+it('keeps the words by which consoles of earlier releases know that votes or puts have stopped', () => {
+  const { alarms } = watched();
+  const logger = pino({ enabled: false });
+  new LogDisk({ dataDir: '/d', storage: { unsyncedBytes: 0 }, alarms, logger }).onStalled(true, null);
+  const memory = new MemoryWatch({ quotaBytes: 1, onChange: (_, text) => alarms.raise({ kind: 'memoryShort', text }) });
+  memory.look({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
+  alarms.raise(activatedAlarm);
+  expect(alarms.list().map(({ text }) => alarmKindIn(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
+});

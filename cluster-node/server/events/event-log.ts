@@ -1,0 +1,86 @@
+/** Events of this node: each is written to its log, kept for the admin socket, and passed to listeners. */
+import type { Logger } from 'pino';
+import type { NodeEvent } from '../../shared/contract/calls/admin.ts';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { LineLimit } from '../net/line-limit.ts';
+import type { CoreEvent } from '../../paxos/interface.ts';
+import { type Damage, damageAlarms } from '../../storage/log/damage.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
+import { EventRing } from './event-ring.ts';
+import { alarmEvent, nodeEventOf } from './event-text.ts';
+
+/** Limit for events that other nodes can cause with every message. */
+const COMPLAINTS = { atMost: 20, perMs: 10_000 };
+
+export class EventLog {
+  readonly #events = new EventRing();
+  readonly #listeners = new Set<(event: CoreEvent) => void>();
+  readonly #complaints = new LineLimit(COMPLAINTS);
+  readonly #logger: Logger;
+  readonly #nameOf: (member: MemberSlot) => string;
+  readonly #meters: Pick<NodeMeters, 'leaderChanges' | 'tally'>;
+  #follower: ((event: NodeEvent) => void) | null = null;
+
+  constructor(options: {
+    readonly logger: Logger;
+    readonly meters: Pick<NodeMeters, 'leaderChanges' | 'tally'>;
+    readonly nameOf: (member: MemberSlot) => string;
+  }) {
+    this.#meters = options.meters;
+    this.#logger = options.logger;
+    this.#nameOf = options.nameOf;
+  }
+
+  record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Omit<NodeEvent, 'sequence' | 'atUnixMs'>>): void {
+    const added = this.#events.add({ ballot: null, memberSlot: null, ...event });
+    const { sequence, kind, ballot, memberSlot, text } = added;
+    this.#logger.info({ event: kind, sequence, ballot, memberSlot }, text);
+    this.#follower?.(added);
+  }
+
+  /** Passes the events so far, and each new one, to the one follower. */
+  follow(follower: (event: NodeEvent) => void): void {
+    for (const event of this.after(0)) follower(event);
+    this.#follower = follower;
+  }
+
+  /** Records another node's misbehaviour. Only some of these events are logged and the rest are counted, so that they cannot fill the log. */
+  complain(event: Parameters<EventLog['record']>[0]): void {
+    const leftOut = this.#complaints.next();
+    if (leftOut === null) return;
+    this.record(
+      leftOut === 0 ? event : { ...event, text: `${event.text} (${leftOut} complaints were left out before)` },
+    );
+  }
+
+  /**
+   * Reports damage found in the log. Entries that were repaired still look damaged until their segment is trimmed, so
+   * they raise no alarm.
+   */
+  onDamages(damages: readonly Damage[], isDataMissing: boolean): void {
+    for (const alarm of damageAlarms(damages))
+      if (isDataMissing) this.record(alarmEvent(alarm));
+      else this.#logger.warn(`nothing to repair, no data is missing; ${alarm.text}`);
+  }
+
+  /** A protocol event. */
+  onCoreEvent(event: CoreEvent): void {
+    if (event.kind === 'becameLeader' || event.kind === 'leaderChanged') this.#meters.leaderChanges += 1;
+    const lateMs = event.kind === 'steppedDown' ? this.#meters.tally.sinceStandstillMs(performance.now()) : 0;
+    const told = { ...nodeEventOf(event, this.#nameOf), ...(lateMs > 0 && { lateMs: Math.round(lateMs) }) };
+    if (event.kind === 'digestMismatch' || event.kind === 'absurdPromise') this.complain(told);
+    else this.record(told);
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  /** Calls back at every protocol event until the returned function is called. */
+  listen(listener: (event: CoreEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Oldest first, at most 500. */
+  after(sequence: number): NodeEvent[] {
+    return this.#events.after(sequence);
+  }
+}

@@ -1,0 +1,384 @@
+import { crc32 } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { Entry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import type { Effect, Input } from '../../paxos/interface.ts';
+import type { AppendedRecord } from '../../storage/log/planner.ts';
+import { EntryDamagedError } from '../../storage/errors.ts';
+import { CoreLoop, type CoreParts } from './core-loop.ts';
+
+const log = { append: () => {}, flush: () => {}, attend: () => {}, readEntries: () => Promise.resolve([] as Entry[]) };
+
+/** A core that answers each input with the next of the given lists of effects. */
+function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
+  const inputs: Input[] = [];
+  const gathering: boolean[] = [];
+  const done: string[] = [];
+  const records: AppendedRecord[] = [];
+  const core = {
+    step: (input: Input, _nowMs: number, isGathering = false) => {
+      gathering.push(isGathering);
+      inputs.push(input);
+      return input.kind === 'applied' ? [] : (script.shift() ?? []);
+    },
+    status: () => {
+      throw new Error('not asked for');
+    },
+    leaderBallot: 0,
+  };
+  const loop = new CoreLoop(core, {
+    nowMs: () => 0,
+    log: { ...log, append: (more) => records.push(...more), flush: () => done.push('flush') },
+    apply: (slot) => {
+      done.push(`apply ${slot}`);
+      return null;
+    },
+    peers: { send: (to, message) => done.push(`send ${message.kind} to ${to}`), flush: () => {} },
+    decidesAlone: () => false,
+    onApplied: () => undefined,
+    onAppliedUpTo: (slot) => done.push(`applied ${slot}`),
+    onReadTaken: () => undefined,
+    onReadReady: () => undefined,
+    onRefused: () => undefined,
+    onEvent: () => undefined,
+    snapshotSlot: () => 0,
+    offersSnapshot: () => false,
+    onLost: () => {},
+    onFetchSnapshot: () => {},
+    onInstall: () => {},
+    onTicked: () => {},
+    onLogUnreadable: (error) => done.push(`unreadable: ${error.message}`),
+    onEntryDamaged: (error) => done.push(`damaged: slot ${error.slot}`),
+    ...parts,
+  });
+  return { loop, inputs, gathering, done, records };
+}
+
+const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+const nack: PeerMessage = { kind: 'nack', ballot: 1, promised: 2, configId: 1 };
+const send = (to: number, afterDurable: number): Effect => ({ kind: 'send', to, message: nack, afterDurable });
+const persist = (sequence: number): Effect => ({
+  kind: 'persist',
+  sequence,
+  record: { kind: 'promised', ballot: 1025 },
+});
+const entryOf = (slot: number): Entry => {
+  const value = Uint8Array.of(slot);
+  return { slot, ballot: 1025, value, digest: crc32(value) };
+};
+
+test('a message that reports a vote leaves only when that is on disk', async () => {
+  const { loop, done } = scripted([[persist(1), send(2, 1), send(3, 0), persist(2), send(4, 2)]]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(done).toEqual(['send nack to 3', 'flush']);
+  loop.submit({ kind: 'durable', upTo: 1 });
+  await turn();
+  expect(done).toEqual(['send nack to 3', 'flush', 'send nack to 2']);
+  loop.submit({ kind: 'durable', upTo: 2 });
+  await turn();
+  expect(done.at(-1)).toBe('send nack to 4');
+});
+
+test('the core gathers a proposal only if another one follows at once', async () => {
+  const { loop, gathering } = scripted([]);
+  const own = { kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Uint8Array.of(1) } as const;
+  const forwarded: Input = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
+  for (const input of [own, forwarded, own, { kind: 'durable', upTo: 1 } as const, own]) loop.submit(input);
+  await turn();
+  expect(gathering).toEqual([true, true, false, false, false]);
+});
+
+test('what goes to others leaves before the disk is woken', async () => {
+  const done: string[] = [];
+  const { loop } = scripted([[send(2, 0), persist(1)]], {
+    peers: { send: (to) => done.push(`send to ${to}`), flush: () => done.push('sent') },
+    log: { ...log, flush: () => done.push('write') },
+  });
+  loop.submit({ kind: 'link', member: 2, up: true });
+  await turn();
+  expect(done).toEqual(['send to 2', 'sent', 'write']);
+});
+
+test('what was decided is executed while others, and the disk, are busy with what comes next', async () => {
+  const deliver = (slot: number): Effect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const { loop, done, inputs } = scripted([[deliver(7), deliver(8), persist(1), send(2, 0)]]);
+  loop.submit({ kind: 'link', member: 2, up: true });
+  await turn();
+  expect(done).toEqual(['send nack to 2', 'flush', 'apply 7', 'apply 8', 'applied 8']);
+  expect(inputs.at(-1)).toEqual({ kind: 'applied', upTo: 8 });
+});
+
+test('whoever hears of an event finds executed what was decided before it', async () => {
+  const configuration = firstConfiguration([]);
+  const event: Effect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 7 } };
+  const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }, event]], {
+    onEvent: ({ kind }) => done.push(kind),
+  });
+  loop.submit({ kind: 'link', member: 2, up: true });
+  await turn();
+  expect(done).toEqual(['apply 7', 'applied 7', 'configurationChanged']);
+});
+
+test('what was decided is executed before a snapshot takes its place', async () => {
+  const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }]], {
+    onInstall: (slot) => done.push(`install ${slot}`),
+  });
+  loop.submit({ kind: 'link', member: 2, up: true });
+  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  await turn();
+  expect(done).toEqual(['apply 7', 'applied 7', 'install 20']);
+});
+
+test('the loop is woken for its disk only when somebody waits for nothing else', async () => {
+  const awaited: boolean[] = [];
+  let isAlone = false;
+  const { loop } = scripted([[persist(1)], [persist(2), send(2, 2)], [persist(3)]], {
+    log: { ...log, flush: (isAwaited) => awaited.push(isAwaited) },
+    decidesAlone: () => isAlone,
+  });
+  loop.submit({ kind: 'link', member: 2, up: true });
+  await turn();
+  loop.submit({ kind: 'link', member: 2, up: false });
+  await turn();
+  loop.submit({ kind: 'durable', upTo: 2 });
+  isAlone = true;
+  await turn();
+  expect(awaited).toEqual([false, true, true]);
+});
+
+test('the inputs of one turn make one write', async () => {
+  const { loop, done, records } = scripted([[persist(1)], [persist(2)], [persist(3)]]);
+  for (let member = 1; member <= 3; member++) loop.submit({ kind: 'link', member, up: true });
+  await turn();
+  expect(records.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
+  expect(done).toEqual(['flush']);
+});
+
+test('a tick that was taken is a sign of life, and a stopped loop gives none', async () => {
+  let ticked = 0;
+  const { loop } = scripted([], { onTicked: () => void ticked++ });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(ticked).toBe(1);
+  loop.stop();
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(ticked).toBe(1);
+});
+
+test('a tick is taken after what came in the same turn, and once', async () => {
+  const { loop, inputs } = scripted([]);
+  loop.submit({ kind: 'tick' });
+  loop.submit({ kind: 'tick' });
+  loop.submit({ kind: 'link', member: 2, up: true });
+  await turn();
+  expect(inputs.map(({ kind }) => kind)).toEqual(['link', 'tick']);
+});
+
+test('knowledge alone waits for a record that must be written, unless a message waits for it', async () => {
+  const decided: Effect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
+  const { loop, done, records } = scripted([[decided], [send(2, 1)]]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(records).toEqual([]);
+  expect(done).toEqual([]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(records).toHaveLength(1);
+  expect(done).toEqual(['flush']);
+  loop.stop();
+});
+
+test('knowledge that still waits when the node stops is given to the log', async () => {
+  const decided: Effect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
+  const { loop, records } = scripted([[decided]]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  loop.stop();
+  loop.stop();
+  expect(records).toHaveLength(1);
+});
+
+test('what is delivered is executed in order and reported in the same turn', async () => {
+  const deliver = (slot: number): Effect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const { loop, done, inputs } = scripted([[deliver(1), deliver(2)]]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(done).toEqual(['apply 1', 'apply 2', 'applied 2']);
+  expect(inputs).toEqual([{ kind: 'tick' }, { kind: 'applied', upTo: 2 }]);
+});
+
+test('of repeated prepares and promises one a member and page is held, of the highest ballot', async () => {
+  const vote = (ballot: number, page: number): Effect => ({
+    kind: 'send',
+    to: 2,
+    message: { kind: 'promise', ballot, fromSlot: 1, page, last: page === 1, entries: [], faulty: [], decidedUpTo: 0 },
+    afterDurable: 1,
+  });
+  const ask = (to: number, ballot: number): Effect => ({
+    kind: 'send',
+    to,
+    message: { kind: 'prepare', ballot, configId: 1, fromSlot: 1 },
+    afterDurable: 1,
+  });
+  const left: string[] = [];
+  const send = (to: number, message: PeerMessage) =>
+    left.push(`${message.kind} ${'ballot' in message ? message.ballot : ''} to ${to}`);
+  const repeated = Array.from({ length: 1000 }, () => [vote(1025, 0), vote(1025, 1), ask(2, 3), ask(3, 3)]).flat();
+  const { loop } = scripted([[persist(1), ...repeated, vote(2049, 0), vote(1025, 0)]], {
+    peers: { send, flush: () => {} },
+  });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  loop.submit({ kind: 'durable', upTo: 1 });
+  await turn();
+  expect(left.sort()).toEqual(['prepare 3 to 2', 'prepare 3 to 3', 'promise 1025 to 2', 'promise 2049 to 2']);
+});
+
+test('an unreadable log answers a peer with nothing and is told', async () => {
+  const readLog: Effect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const readEntries = () => Promise.reject(new Error('damaged'));
+  const { loop, done, inputs } = scripted([[readLog]], { log: { ...log, readEntries } });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  await turn();
+  expect(done).toEqual(['unreadable: damaged']);
+  expect(inputs.at(-1)).toEqual({ kind: 'logRead', to: 2, fromSlot: 5, entries: [], snapshotSlot: 0 });
+});
+
+test('a damaged entry ends the node unless a snapshot has it', async () => {
+  let newest = 4;
+  const readEntries = () => Promise.reject(new EntryDamagedError(5, 'log, offset 8'));
+  const readLog: Effect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const { loop, done, inputs } = scripted([[readLog], [readLog]], {
+    log: { ...log, readEntries },
+    snapshotSlot: () => newest,
+  });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(done).toEqual(['damaged: slot 5']);
+  expect(inputs).toHaveLength(1);
+  newest = 5;
+  loop.submit({ kind: 'tick' });
+  await turn();
+  await turn();
+  expect(done.at(-1)).toMatch(/^unreadable: log, offset 8: /);
+  expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries: [], snapshotSlot: 5 });
+});
+
+test('a log that cannot give an entry answers with the slot of the snapshot, one that can does not', async () => {
+  let entries = [entryOf(5)];
+  const readEntries = () => Promise.resolve(entries);
+  const readLog: Effect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const { loop, inputs } = scripted([[readLog], [], [readLog]], {
+    log: { ...log, readEntries },
+    snapshotSlot: () => 60,
+  });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries, snapshotSlot: 0 });
+  // After a restart a snapshot may reach further than the decided slot recorded on disk.
+  entries = [];
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries, snapshotSlot: 60 });
+});
+
+test('a member that is offered the snapshot gets no entries', async () => {
+  const readLog: Effect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
+  const { loop, inputs } = scripted([[readLog]], {
+    log: { ...log, readEntries: () => Promise.resolve([entryOf(5)]) },
+    snapshotSlot: () => 60,
+    offersSnapshot: (to, fromSlot) => to === 2 && fromSlot === 5,
+  });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(inputs.slice(1)).toEqual([{ kind: 'logRead', to: 2, fromSlot: 5, entries: [], snapshotSlot: 60 }]);
+});
+
+test('ticks and messages pass a long entry, and a new configuration waits for it', async () => {
+  const deliver = (slot: number): Effect => ({ kind: 'deliver', entry: entryOf(slot) });
+  const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: 'a', peerPort: 1, clientPort: 2 };
+  const configuration = firstConfiguration([member]);
+  const changed: Effect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 3 } };
+  let nowMs = 0;
+  let isLong = true;
+  const { loop, done } = scripted([[deliver(1), deliver(2), deliver(3), changed], [send(2, 0)]], {
+    nowMs: () => nowMs++,
+    apply: (slot) => (slot === 2 && isLong ? 'unfinished' : null),
+    onEvent: ({ kind }) => done.push(kind),
+  });
+  loop.submit({ kind: 'tick' });
+  await turn();
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect([...new Set(done)]).toEqual(['applied 1', 'send nack to 2']);
+  // Watchers are told after each turn of the long entry.
+  expect(done.filter((what) => what === 'applied 1').length).toBeGreaterThan(2);
+  isLong = false;
+  await turn();
+  await turn();
+  expect(done.slice(-3)).toEqual(['applied 2', 'applied 3', 'configurationChanged']);
+});
+
+/** Its entries end only when the test allows it, and each step takes a whole turn. */
+function slowlyApplying(entries: readonly Entry[]) {
+  const machine = { nowMs: 0, endsUpTo: 0, begun: 0, isSettled: true, onEnd: () => {} };
+  const apply = (slot: number) => {
+    machine.begun = slot;
+    machine.isSettled = slot <= machine.endsUpTo;
+    if (machine.isSettled) machine.onEnd();
+    else machine.nowMs += 10;
+    return machine.isSettled ? null : ('unfinished' as const);
+  };
+  const effects = entries.map((entry): Effect => ({ kind: 'deliver', entry }));
+  const { loop } = scripted([effects], { nowMs: () => machine.nowMs, apply });
+  loop.submit({ kind: 'tick' });
+  return { loop, machine };
+}
+
+test.for([
+  { slots: 65_536, valueBytes: 1 },
+  { slots: 64, valueBytes: 2 ** 20 },
+])(
+  '$slots unapplied entries of $valueBytes bytes are a backlog, until one is applied',
+  async ({ slots, valueBytes }) => {
+    const value = new Uint8Array(valueBytes);
+    const digest = crc32(value);
+    const { loop, machine } = slowlyApplying(
+      Array.from({ length: slots }, (_, at) => ({ slot: at + 1, ballot: 1025, value, digest })),
+    );
+    await turn();
+    expect(loop.isBacklogged).toBe(true);
+    machine.endsUpTo = 1;
+    await turn();
+    expect(loop.isBacklogged).toBe(false);
+    machine.endsUpTo = slots;
+    loop.stop();
+  },
+);
+
+test('who waits for a long entry runs before the next begins, and a stop finishes the one that has begun', async () => {
+  const { loop, machine } = slowlyApplying([entryOf(1), entryOf(2)]);
+  await turn();
+  machine.endsUpTo = 1;
+  await new Promise<void>((resolve) => (machine.onEnd = resolve));
+  expect(machine).toMatchObject({ begun: 1, isSettled: true });
+  await turn();
+  expect(machine).toMatchObject({ begun: 2, isSettled: false });
+  machine.endsUpTo = 2;
+  loop.stop();
+  expect(machine.isSettled).toBe(true);
+});
+
+test('after stop nothing is taken and nothing held back is sent', async () => {
+  const { loop, done, inputs } = scripted([[persist(1), send(2, 1)]]);
+  loop.submit({ kind: 'tick' });
+  await turn();
+  loop.stop();
+  loop.submit({ kind: 'durable', upTo: 1 });
+  await turn();
+  expect(inputs).toHaveLength(1);
+  expect(done).toEqual(['flush']);
+});

@@ -1,0 +1,319 @@
+/**
+ * Runs the pure core: gives it all inputs of one event-loop turn together, and carries out its effects. A message that
+ * contains a promise or an acceptance waits here until that is on disk.
+ */
+import { crc32 } from 'node:zlib';
+import { violated } from '../../shared/basics/invariant.ts';
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Entry, PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
+import type { Applied, Progress } from '../../kv/machine.ts';
+import type { CoreEvent, CoreStatus, Effect, Input } from '../../paxos/interface.ts';
+import { EntryDamagedError, LogTrimmedError } from '../../storage/errors.ts';
+import type { AppendedRecord } from '../../storage/log/planner.ts';
+import { HeldMessages } from './held-messages.ts';
+
+/** The core as the loop needs it; PaxosCore is one. */
+export interface Core {
+  step(input: Input, nowMs: number, isGathering?: boolean): Effect[];
+  status(nowMs: number): CoreStatus;
+  readonly leaderBallot: Ballot;
+}
+
+export interface CoreParts {
+  /** Monotonic milliseconds. */
+  readonly nowMs: () => number;
+  readonly log: {
+    append(records: readonly AppendedRecord[]): void;
+    /** See Storage.flush and Storage.attend. */
+    flush(isAwaited: boolean): void;
+    attend(): void;
+    readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]>;
+  };
+  /** Takes one step of the entry, and is called again while that is unfinished. */
+  readonly apply: (slot: Slot, value: Uint8Array) => Progress;
+  readonly peers: {
+    send(to: MemberSlot, message: PeerMessage): void;
+    /** Sends everything given to `send` now. */
+    flush(): void;
+  };
+  /** Whether this node alone is a quorum, so that a decision waits only for its own disk. */
+  readonly decidesAlone: () => boolean;
+  readonly onApplied: (applied: Applied) => void;
+  /** Everything up to this slot has been executed, and perhaps a part of the next. */
+  readonly onAppliedUpTo: (slot: Slot) => void;
+  /** The core is about to take a read. */
+  readonly onReadTaken: () => void;
+  readonly onReadReady: (request: RequestId, readSlot: Slot) => void;
+  readonly onRefused: (request: RequestId, reason: 'busy' | 'noLeader') => void;
+  /** This node will never know whether the request was applied. */
+  readonly onLost: (request: RequestId) => void;
+  readonly onEvent: (event: CoreEvent) => void;
+  readonly onLogUnreadable: (error: Error) => void;
+  /** A peer needs a decided entry that is damaged and in no snapshot. Only a restart can repair it. */
+  readonly onEntryDamaged: (error: EntryDamagedError) => void;
+  /** Slot of the newest snapshot here; 0: there is none. */
+  readonly snapshotSlot: () => Slot;
+  /** Whether that snapshot is to be offered to a member that lacks this slot, instead of the log. */
+  readonly offersSnapshot: (to: MemberSlot, fromSlot: Slot) => boolean;
+  /** Gets a snapshot and submits `snapshotInstalled` or `snapshotFailed`. */
+  readonly onFetchSnapshot: (from: MemberSlot, slot: Slot) => void;
+  /** The machine must switch to this snapshot now: the core is about to be told of it. */
+  readonly onInstall: (slot: Slot) => void;
+  /** The core has processed a tick and all inputs before it. */
+  readonly onTicked: () => void;
+  /** The core has processed the inputs of this turn. */
+  readonly onDrained?: () => void;
+}
+
+/** Records that may be lost wait this long for one that must be written, because a batch of their own could delay an answer. */
+const LAZY_FLUSH_MS = 200;
+/** After applying entries for this long, the node attends to peers and clients before it goes on. */
+const APPLY_MS = 5;
+/** With this much decided and not applied, the node takes no more entries. */
+const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
+
+function isProposal(input: Input | undefined): boolean {
+  return input?.kind === 'propose' || (input?.kind === 'message' && input.message.kind === 'forward');
+}
+
+export class CoreLoop {
+  readonly #core: Core;
+  readonly #parts: CoreParts;
+  #inputs: Input[] = [];
+  /** Decided entries that are not applied yet. */
+  #decided: Entry[] = [];
+  /** The first of them is partly applied. */
+  #isBegun = false;
+  #decidedBytes = 0;
+  /** An entry that took several turns has ended. Whoever waits for that runs before the next one begins. */
+  #isResting = false;
+  /** Events that wait for the stop entry of a new configuration to be applied. */
+  readonly #events: CoreEvent[] = [];
+  #isDrainDue = false;
+  #isTickDue = false;
+  #durableUpTo = 0;
+  readonly #held = new HeldMessages();
+  #records: AppendedRecord[] = [];
+  #mustFlush = false;
+  #lazyFlush: NodeJS.Timeout | null = null;
+  #isStopped = false;
+
+  constructor(core: Core, parts: CoreParts) {
+    this.#core = core;
+    this.#parts = parts;
+  }
+
+  /**
+   * Inputs of one event-loop turn are processed together, and a tick comes last. So a node whose own event loop was
+   * late reads the messages that have arrived meanwhile before it decides that the others are silent.
+   */
+  submit(input: Input): void {
+    if (this.#isStopped) return;
+    if (input.kind === 'tick') this.#isTickDue = true;
+    else this.#inputs.push(input);
+    this.#drainSoon();
+  }
+
+  status(): CoreStatus {
+    return this.#core.status(this.#parts.nowMs());
+  }
+
+  /** The same value as in `status`, without computing the rest. */
+  get leaderBallot(): Ballot {
+    return this.#core.leaderBallot;
+  }
+
+  /** Entries are decided faster than they are applied, and the memory for them is used up. */
+  get isBacklogged(): boolean {
+    return this.#decided.length >= BACKLOG.slots || this.#decidedBytes >= BACKLOG.bytes;
+  }
+
+  /** Takes no more inputs; messages that wait for the disk are not sent. Finishes an entry that is partly applied. */
+  stop(): void {
+    if (!this.#isStopped && !this.#mustFlush) this.#parts.log.append(this.#records);
+    this.#isStopped = true;
+    this.#inputs = [];
+    this.#held.clear();
+    if (this.#lazyFlush) clearTimeout(this.#lazyFlush);
+    while (this.#isBegun) this.#apply(this.#decided[0] as Entry);
+  }
+
+  #drainSoon(): void {
+    if (this.#isDrainDue) return;
+    this.#isDrainDue = true;
+    this.#parts.log.attend();
+    setImmediate(() => {
+      this.#isDrainDue = false;
+      this.#drain();
+      this.#parts.onDrained?.();
+    });
+  }
+
+  #drain(): void {
+    this.#isResting = false;
+    this.#takeInputs();
+    if (this.#isTickDue && !this.#isStopped) {
+      this.#isTickDue = false;
+      this.#obeyAll(this.#core.step({ kind: 'tick' }, this.#parts.nowMs()));
+      this.#takeInputs();
+      this.#parts.onTicked();
+    }
+    for (let hasTime = true; !this.#isStopped; ) {
+      // Messages leave first, so that the other nodes' disks work in parallel. Waking the disk thread may take the CPU from this one.
+      this.#parts.peers.flush();
+      this.#write();
+      if (this.#decided.length === 0) return;
+      if (!hasTime) return this.#drainSoon();
+      // Entries are applied last, while the other nodes and the disks work on the next ones.
+      hasTime = this.#execute(APPLY_MS);
+      this.#takeInputs();
+    }
+  }
+
+  /** Applies the decided entries in slot order, for about this long. Returns whether all are applied. */
+  #execute(forMs: number): boolean {
+    const { nowMs } = this.#parts;
+    const untilMs = nowMs() + forMs;
+    const decided = this.#decided;
+    let done = 0;
+    const wasBegun = this.#isBegun;
+    while (done < decided.length && !this.#isResting) {
+      if (this.#apply(decided[done] as Entry)) done++;
+      if (wasBegun && done > 0 && Number.isFinite(forMs)) this.#isResting = true;
+      // Applying an entry may have shown that this node must stop.
+      if (this.#isStopped) return false;
+      if (nowMs() >= untilMs) break;
+    }
+    const upTo = (decided[0]?.slot ?? 0) + done - 1;
+    if (done > 0) {
+      this.#decided = decided.slice(done);
+      this.#inputs.push({ kind: 'applied', upTo });
+    }
+    // An unfinished entry may have ended some of its leases, and watchers must hear of each revision at once.
+    if (done > 0 || this.#isBegun) this.#parts.onAppliedUpTo(upTo);
+    this.#tellEvents();
+    return this.#decided.length === 0;
+  }
+
+  #tellEvents(): void {
+    const unapplied = this.#decided[0]?.slot ?? Number.POSITIVE_INFINITY;
+    for (let event = this.#events[0]; event !== undefined; event = this.#events[0]) {
+      if (event.kind === 'configurationChanged' && event.slot >= unapplied) return;
+      this.#events.shift();
+      this.#parts.onEvent(event);
+    }
+  }
+
+  #takeInputs(): void {
+    // Carrying out an effect may add inputs; they are processed in the same turn.
+    for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
+      const input = this.#inputs[at] as Input;
+      if (input.kind === 'durable') this.#release(input.upTo);
+      if (input.kind === 'read') this.#parts.onReadTaken();
+      if (input.kind === 'snapshotInstalled') {
+        this.#isResting = false;
+        this.#execute(Number.POSITIVE_INFINITY);
+        if (this.#isStopped) return;
+        this.#parts.onInstall(input.slot);
+      }
+      // Otherwise an idle leader would send the first proposal alone, and the others would wait for its sync.
+      const isGathering = isProposal(input) && isProposal(this.#inputs[at + 1]);
+      this.#obeyAll(this.#core.step(input, this.#parts.nowMs(), isGathering));
+    }
+    this.#inputs = [];
+  }
+
+  #obeyAll(effects: readonly Effect[]): void {
+    for (const effect of effects) this.#obey(effect);
+  }
+
+  #obey(effect: Effect): void {
+    switch (effect.kind) {
+      case 'deliver':
+        this.#decided.push(effect.entry);
+        this.#decidedBytes += effect.entry.value.length;
+        return;
+      case 'send':
+        if (effect.afterDurable <= this.#durableUpTo) return this.#parts.peers.send(effect.to, effect.message);
+        this.#mustFlush = true;
+        return this.#held.hold(effect);
+      case 'persist':
+        this.#records.push({ sequence: effect.sequence, record: effect.record });
+        if (effect.record.kind !== 'decided') this.#mustFlush = true;
+        return;
+      case 'readReady':
+        return this.#parts.onReadReady(effect.request, effect.readSlot);
+      case 'refuse':
+        return this.#parts.onRefused(effect.request, effect.reason);
+      case 'lost':
+        return this.#parts.onLost(effect.request);
+      case 'readLog':
+        return this.#readLog(effect);
+      case 'fetchSnapshot':
+        return this.#parts.onFetchSnapshot(effect.from, effect.slot);
+      case 'event':
+        // Apply first, so that a new configuration is in force when listeners hear of it.
+        this.#events.push(effect.event);
+        this.#execute(APPLY_MS);
+        return;
+    }
+  }
+
+  /**
+   * Takes one step, and returns whether the entry is done. A value that changed after it was proposed must never reach
+   * the machine.
+   */
+  #apply({ slot, value, digest }: Entry): boolean {
+    if (!this.#isBegun && crc32(value) !== digest) violated('a chosen value in memory matches its checksum', { slot });
+    // The last step may call `stop`.
+    this.#isBegun = false;
+    const progress = this.#parts.apply(slot, value);
+    this.#isBegun = progress === 'unfinished';
+    if (!this.#isBegun) this.#decidedBytes -= value.length;
+    if (progress !== null && progress !== 'unfinished') this.#parts.onApplied(progress);
+    return !this.#isBegun;
+  }
+
+  #release(durableUpTo: number): void {
+    this.#durableUpTo = Math.max(this.#durableUpTo, durableUpTo);
+    const durableRecord = this.#durableUpTo;
+    for (const { to, message, afterDurable: record } of this.#held.release(durableRecord)) {
+      if (record > durableRecord) violated('a vote is durable before it is sent', { record, durableRecord });
+      this.#parts.peers.send(to, message);
+    }
+  }
+
+  #write(): void {
+    if (this.#mustFlush) this.#flush();
+    else if (this.#records.length > 0) this.#lazyFlush ??= setTimeout(() => this.#flush(), LAZY_FLUSH_MS);
+  }
+
+  #flush(): void {
+    if (this.#lazyFlush) clearTimeout(this.#lazyFlush);
+    this.#lazyFlush = null;
+    this.#mustFlush = false;
+    if (this.#records.length > 0) this.#parts.log.append(this.#records);
+    this.#records = [];
+    // A leader's proposals also need answers from the other nodes. The event loop turns for those, which is soon enough
+    // to learn of this node's own write.
+    this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
+  }
+
+  #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
+    const answer = (entries: readonly Entry[], snapshotSlot: Slot) =>
+      this.submit({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
+    if (this.#parts.offersSnapshot(to, fromSlot)) return answer([], this.#parts.snapshotSlot());
+    this.#parts.log.readEntries(fromSlot, maxBytes).then(
+      // No entries: after a restart a snapshot may cover slots that the log does not know to be decided.
+      (entries) => answer(entries, entries.length > 0 ? 0 : this.#parts.snapshotSlot()),
+      (error: Error) => {
+        const newest = this.#parts.snapshotSlot();
+        // The peers may hold the value without knowing that it is chosen, and no other node may be able to tell them.
+        if (error instanceof EntryDamagedError && error.slot > newest) return this.#parts.onEntryDamaged(error);
+        // These entries are only in a snapshot.
+        answer([], newest);
+        if (!(error instanceof LogTrimmedError)) this.#parts.onLogUnreadable(error);
+      },
+    );
+  }
+}

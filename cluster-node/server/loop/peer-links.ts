@@ -1,0 +1,239 @@
+/** The connections to the other members: whom this node connects to, and where their messages go. */
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import type { Logger } from 'pino';
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
+import {
+  type Gossip,
+  type MemberCall,
+  type MemberCallFrame,
+  memberCallIn,
+} from '../../shared/contract/calls/member-call.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { Input } from '../../paxos/interface.ts';
+import type { DigestFrame, Hello } from '../peer/codec.ts';
+import type { PeerTls } from '../peer/identity.ts';
+import type { LinkFilter } from '../peer/link-filter.ts';
+import { isAtLeast, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { OwnLog } from '../peer/told-length.ts';
+import { Transport } from '../peer/transport.ts';
+import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { EventLog } from '../events/event-log.ts';
+import { diskChecks } from '../members/disk-checks.ts';
+import { Door } from '../members/door.ts';
+import type { KnownDisks } from '../members/known-disks.ts';
+import type { Membership } from '../members/membership.ts';
+import type { Revocations } from '../members/revocations.ts';
+import type { ReplicaCheck } from '../state/replica-check.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
+import type { LogDisk } from './log-disk.ts';
+import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import { FormerQuorum } from '../members/former-quorum.ts';
+import { type SystemError, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
+
+/** How often connections to members that were removed a while ago are looked for and closed. */
+const REACH_AGAIN_MS = 60_000;
+
+export interface PeerLinksParts {
+  readonly hello: Hello;
+  readonly storage: OwnLog;
+  readonly self: MemberAddress;
+  readonly tls: PeerTls;
+  /** The highest ballot that this node had promised when it started. */
+  readonly promised: Ballot;
+  readonly membership: Membership;
+  readonly disks: KnownDisks;
+  readonly revocations: Revocations;
+  readonly filter: LinkFilter;
+  readonly check: Pick<ReplicaCheck, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
+  readonly logDisk: LogDisk;
+  readonly isLoopBacklogged: () => boolean;
+  readonly eventLog: EventLog;
+  readonly alarms: Alarms;
+  readonly recorder: Pick<Recorder, 'event'>;
+  readonly meters: Pick<NodeMeters, 'tally'>;
+  readonly logger: Logger;
+  readonly submit: (input: Input) => void;
+  readonly onMemberCall: (from: MemberSlot, call: Exclude<MemberCall, { log: unknown }>) => void;
+  readonly onGossip: (from: MemberSlot, gossip: string) => void;
+  readonly onSuperseded: (generationId: string) => void;
+  readonly hasServed: () => boolean;
+  readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
+  /** Tells whether the log holds entries that an older release cannot execute. */
+  readonly machine: () => Pick<KeyValueMachine, 'admin' | 'stamps'>;
+  readonly serveSnapshot: (from: string, socket: Socket) => void;
+  readonly onBackupConnection?: (socket: TLSSocket) => void;
+}
+
+export class PeerLinks {
+  readonly transport: Transport;
+  readonly #parts: PeerLinksParts;
+  readonly #releases = new Map<MemberSlot, PeerRelease>();
+  readonly #former: FormerQuorum;
+  #places: readonly MemberEndpoint[] = [];
+  #reachedAtMs = 0;
+
+  constructor(parts: PeerLinksParts) {
+    const { membership, logDisk, eventLog, alarms, submit, check } = parts;
+    this.#parts = parts;
+    this.#former = new FormerQuorum(parts.loaded.config.generation);
+    const nameOf = (member: MemberSlot) => membership.nameOf(member);
+    const isBacklogged = () => logDisk.isBacklogged || parts.isLoopBacklogged();
+    const door = new Door({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
+    const checks = diskChecks(parts);
+    this.transport = new Transport({
+      ...parts,
+      ...checks,
+      meter: parts.meters.tally.links,
+      onFormer: (hello) => this.#former.hear(hello, performance.now()),
+      flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
+      peers: membership.reachable(performance.now()),
+      onMessage: (from, message) => {
+        if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message, performance.now());
+        if (check.logs.admits(from, message) && door.admits(from, message)) submit({ kind: 'message', from, message });
+      },
+      onArriving: (from) => check.logs.onArriving(from),
+      onDigest: (from, frame) => {
+        if (membership.slots.includes(from)) check.onDigest(from, frame);
+      },
+      onMemberCall: (from, frame) => {
+        const call = memberCallIn(frame);
+        // A node that was away may have to catch up from members that it has never heard of.
+        if (call !== null && 'log' in call) return check.onReport(from, call.log);
+        if (!membership.slots.includes(from)) return;
+        if (call === null) void parts.revocations.hear(frame);
+        else if ('alerts' in call) parts.onGossip(from, call.alerts);
+        else if ('leaseAges' in call)
+          // A node with another log means other renewals by the same slots.
+          parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
+        else parts.onMemberCall(from, call);
+      },
+      onSnapshotConnection: (from, socket) =>
+        check.logs.isApart ? socket.destroy() : parts.serveSnapshot(nameOf(from), socket),
+      onInbound: (member) => this.#compareWith(member),
+      onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
+      onLink: (member, isUp) => this.#onLink(member, isUp),
+      onUnresolved: (member, error) => this.#onUnresolved(member, error),
+      onFlaw: (memberSlot, flaw, reason) => {
+        const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
+        parts.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
+      },
+    });
+  }
+
+  /** The recovery that began this generation was not needed after all, and can still be abandoned. */
+  get isOvertaken(): boolean {
+    return this.#former.isBack(performance.now()) && !this.#parts.hasServed();
+  }
+
+  /** The release that the member ran when it last connected; null if it never has. */
+  releaseOf(member: MemberSlot): PeerRelease | null {
+    return member === this.#parts.self.memberSlot ? OWN_RELEASE : (this.#releases.get(member) ?? null);
+  }
+
+  get hasOlderMember(): boolean {
+    return this.#parts.membership.slots.some(
+      (member) => !isAtLeast(this.releaseOf(member) ?? OWN_RELEASE, 'snapshotsByBytes'),
+    );
+  }
+
+  isConnected(member: MemberSlot): boolean {
+    return member === this.#parts.self.memberSlot || this.transport.isConnected(member);
+  }
+
+  sendCall(to: MemberSlot, call: MemberCall | Gossip): void {
+    if ((this.releaseOf(to) ?? 'first') !== 'first')
+      this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
+  }
+
+  /**
+   * Looks for absent members at the addresses that clients have given. An address that a running member reports itself
+   * takes precedence.
+   */
+  expectAt(places: readonly MemberEndpoint[]): void {
+    if (places === this.#places) return;
+    const { membership } = this.#parts;
+    for (const place of places.filter((one) => !this.#places.includes(one))) {
+      const member = membership.members.find(({ nodeId }) => nodeId === place.nodeId);
+      const isAbsent = member !== undefined && !this.isConnected(member.memberSlot);
+      if (isAbsent && membership.isAt(place.nodeId, place)) this.#reach(performance.now());
+    }
+    this.#places = places;
+  }
+
+  sendDigest(to: MemberSlot, frame: DigestFrame): void {
+    this.transport.send(to, frame);
+  }
+
+  /** The configuration is in force from this slot on. */
+  onConfiguration(configuration: Configuration, fromSlot: Slot): void {
+    const { membership, disks, alarms } = this.#parts;
+    const nowMs = performance.now();
+    membership.change({ configuration, fromSlot }, nowMs);
+    for (const memberSlot of disks.keep(membership.slots))
+      for (const kind of ['peerDisk', 'peerLog', 'peerRelease', 'stateDiffers', 'peerLogDiffers'] as const)
+        alarms.clear({ kind, memberSlot, text: `${membership.nameOf(memberSlot)} is no longer a member` });
+    this.#reach(nowMs);
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    if (nowMs - this.#reachedAtMs > REACH_AGAIN_MS) this.#reach(nowMs);
+    this.#tellRevoked(this.#parts.membership.slots, this.#parts.revocations.due(nowMs));
+  }
+
+  #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
+    if (frame === null) return;
+    for (const to of members) if ((this.releaseOf(to) ?? 'first') !== 'first') this.transport.send(to, frame);
+  }
+
+  /** Notes the member's release. Returns why it must be refused, or null. */
+  #meet(member: MemberSlot, release: PeerRelease): string | null {
+    const { membership, alarms, machine } = this.#parts;
+    const name = membership.nameOf(member);
+    this.#releases.set(member, release);
+    const unread =
+      (machine().admin.isUsed && !isAtLeast(release, 'administration') && 'users, roles and alarms') ||
+      (machine().stamps.isUsed && !isAtLeast(release, 'stamps') && 'times and authors of changes');
+    if (!unread) {
+      alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
+      return null;
+    }
+    const flaw = `${name} runs an older release of Synod, which cannot read this cluster's ${unread}: upgrade it`;
+    if (membership.slots.includes(member)) alarms.raise({ kind: 'peerRelease', memberSlot: member, text: flaw });
+    return flaw;
+  }
+
+  #reach(nowMs: number): void {
+    this.#reachedAtMs = nowMs;
+    this.transport.reach(this.#parts.membership.reachable(nowMs));
+  }
+
+  #onLink(member: MemberSlot, isUp: boolean): void {
+    const { membership, eventLog, submit } = this.#parts;
+    const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
+    eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
+    // Before any message of the protocol, so that a node that was away knows them before it serves new data.
+    if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
+    submit({ kind: 'link', member, up: isUp });
+    if (isUp) this.#compareWith(member);
+  }
+
+  #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {
+    const { membership, alarms } = this.#parts;
+    const about = { kind: 'nameUnresolved', memberSlot } as const;
+    const what = `the host name of ${membership.nameOf(memberSlot)}`;
+    if (systemError === null || !membership.slots.includes(memberSlot))
+      return alarms.clear({ ...about, text: `${what} resolves, or is no longer needed` });
+    const text = `it cannot resolve ${what} (${systemErrorInWords(systemError)}); check DNS and /etc/hosts`;
+    alarms.raise({ ...about, text, systemError });
+  }
+
+  #compareWith(member: MemberSlot): void {
+    this.#parts.check.onConnected(member, { isEarlier: !isAtLeast(this.releaseOf(member) ?? 'first', 'logReports') });
+  }
+}

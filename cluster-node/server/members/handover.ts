@@ -1,0 +1,103 @@
+/** Hands leadership to another member and waits for the outcome. Only one hand-over runs at a time, as in the core. */
+import type { AdminResult } from '../../shared/contract/calls/admin.ts';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { votersOf } from '../../shared/contract/cluster/configuration.ts';
+import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
+
+type Outcome = AdminResult<'transferLeadership'>;
+
+export interface HandoverParts {
+  readonly self: MemberSlot;
+  readonly status: () => CoreStatus;
+  readonly submit: (input: Input) => void;
+  /** Calls back at every protocol event until the returned function is called. */
+  readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
+  readonly nameOf: (member: MemberSlot) => string;
+}
+
+export class Handover {
+  readonly #parts: HandoverParts;
+  #underWay: { readonly target: MemberSlot; readonly outcome: Promise<Outcome> } | null = null;
+
+  constructor(parts: HandoverParts) {
+    this.#parts = parts;
+  }
+
+  /** Outcome of the current hand-over; null when there is none. */
+  get underWay(): Promise<Outcome> | null {
+    return this.#underWay?.outcome ?? null;
+  }
+
+  /**
+   * Resolves once another member leads, the attempt has failed, or the time is over (`unknown`: it may still happen).
+   * During a hand-over a second one is refused as `failed`, and the first continues.
+   */
+  async to(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
+    const { self, status, nameOf } = this.#parts;
+    const { role, believedLeader, transferTarget } = status();
+    if (role !== 'leader') {
+      const reason = believedLeader === 0 ? 'no leader is known here' : `${nameOf(believedLeader)} leads`;
+      return { outcome: 'notLeader', believedLeader, reason };
+    }
+    if (target === self)
+      return { outcome: 'transferred', believedLeader: self, reason: `${nameOf(self)} leads already` };
+    const busyWith = this.#underWay?.target ?? transferTarget;
+    if (busyWith !== 0)
+      return { outcome: 'failed', believedLeader, reason: `a hand-over to ${nameOf(busyWith)} is under way` };
+    const outcome = this.#follow(target, timeoutMs);
+    this.#underWay = { target, outcome };
+    try {
+      return await outcome;
+    } finally {
+      this.#underWay = null;
+    }
+  }
+
+  #follow(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
+    const { self, status, nameOf, onEvent, submit } = this.#parts;
+    return new Promise((resolve) => {
+      const finish = (outcome: Outcome['outcome'], reason: string) => {
+        clearTimeout(timer);
+        stopListening();
+        resolve({ outcome, believedLeader: status().believedLeader, reason });
+      };
+      const timer = setTimeout(
+        () => finish('unknown', `nothing was decided about it within ${timeoutMs} ms; look at who leads`),
+        timeoutMs,
+      );
+      const stopListening = onEvent((event) => {
+        if (event.kind === 'transferFailed' && event.target === target) finish('failed', event.reason);
+        if (event.kind !== 'leaderChanged' || event.leader === 0) return;
+        if (event.leader === target) finish('transferred', `${nameOf(target)} leads`);
+        else if (event.leader === self)
+          finish('failed', `${nameOf(target)} did not take over, ${nameOf(self)} leads again`);
+        else finish('failed', `${nameOf(event.leader)} leads instead`);
+      });
+      submit({ kind: 'transfer', target });
+    });
+  }
+}
+
+/**
+ * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots. Among
+ * equals, a preferred one. The one in maintenance comes last. undefined: there is none.
+ */
+export function bestSuccessor(
+  { peers, configuration }: CoreStatus,
+  heardWithinMs: number,
+  {
+    isPreferred = () => false,
+    inMaintenance,
+  }: { isPreferred?: (member: MemberSlot) => boolean; inMaintenance?: MemberSlot } = {},
+): MemberSlot | undefined {
+  const voters = votersOf(configuration);
+  const candidates = peers.filter(
+    ({ member, heardMsAgo, isDiskFull }) =>
+      voters.includes(member) && !isDiskFull && heardMsAgo !== null && heardMsAgo <= heardWithinMs,
+  );
+  candidates.sort(
+    (left, right) =>
+      right.decidedUpTo - left.decidedUpTo || Number(isPreferred(right.member)) - Number(isPreferred(left.member)),
+  );
+  return (candidates.find(({ member }) => member !== inMaintenance) ?? candidates[0])?.member;
+}

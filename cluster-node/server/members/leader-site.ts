@@ -1,0 +1,154 @@
+/**
+ * Brings leadership to the preferred site with ordinary hand-overs. The core knows nothing of sites, so no election waits
+ * for one. Only a leader outside the site hands over, and only if no voter that it hears objects. Every node keeps its own
+ * reasons, so a node that restarts forgets nothing for the cluster. Has no clock and does no I/O.
+ */
+import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import { votersOf } from '../../shared/contract/cluster/configuration.ts';
+import type { SiteCall, SiteNote, SiteObstacle, SiteReport } from '../../shared/contract/cluster/leader-site.ts';
+import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
+import { whyWorse } from '../../paxos/health-comparison.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import { SitePatience } from './site-patience.ts';
+
+/** In election timeouts: how long a note counts, and how long a hand-over may take. */
+const NOTE_LASTS = 3;
+const HAND_OVER_LASTS = 5;
+
+export interface LeaderSiteParts {
+  readonly self: MemberSlot;
+  readonly site: string;
+  readonly isInSite: boolean;
+  readonly electionTimeoutMs: number;
+  readonly status: () => CoreStatus;
+  /** `hasFault`: an injected one. `isStrained`: it is short of memory, or stopping. */
+  readonly condition: () => { readonly health: NodeHealth; readonly hasFault: boolean; readonly isStrained: boolean };
+  readonly send: (to: MemberSlot, call: SiteCall) => void;
+  readonly handOver: (target: MemberSlot) => void;
+}
+
+export class LeaderSite {
+  readonly #parts: LeaderSiteParts;
+  readonly #patience: SitePatience;
+  /** The last note of each member, and this node's own. */
+  readonly #notes = new Map<MemberSlot, { readonly note: SiteNote; readonly atMs: number }>();
+  /** Counts until `untilMs`, and from then on until another node leads. */
+  #chosen: { readonly member: MemberSlot; readonly untilMs: number } | null = null;
+  #heldUntilMs = 0;
+  #handingOverUntilMs = 0;
+  #round: { readonly atMs: number; readonly decidedUpTo: Slot } = { atMs: Number.NEGATIVE_INFINITY, decidedUpTo: 0 };
+  #obstacle: SiteObstacle | undefined;
+
+  constructor(parts: LeaderSiteParts) {
+    this.#parts = parts;
+    this.#patience = new SitePatience(parts.electionTimeoutMs);
+  }
+
+  report(): SiteReport {
+    const { site, isInSite } = this.#parts;
+    return { site, isInSite, ...(this.#obstacle && { obstacle: this.#obstacle }) };
+  }
+
+  /** As far as the member has said. */
+  isInSite(member: MemberSlot): boolean {
+    const note = this.#notes.get(member)?.note;
+    return note?.site === this.#parts.site && note.isInSite;
+  }
+
+  /** Objects to hand-overs for this long. */
+  hold(ms: number, nowMs: number): void {
+    this.#heldUntilMs = Math.max(this.#heldUntilMs, nowMs + ms);
+  }
+
+  /** Call this before a hand-over that an operator has asked for. The member then keeps leadership while it can. */
+  choose(member: MemberSlot, nowMs: number): void {
+    const status = this.#parts.status();
+    if (status.role === 'leader') this.#tell(status, { chosenLeader: member }, nowMs);
+  }
+
+  onCall(from: MemberSlot, call: SiteCall, nowMs: number): void {
+    if ('siteNote' in call) this.#notes.set(from, { note: call.siteNote, atMs: nowMs });
+    else this.#chosen = { member: call.chosenLeader, untilMs: nowMs + HAND_OVER_LASTS * this.#parts.electionTimeoutMs };
+  }
+
+  /** Call this once in each heartbeat interval. */
+  tick(nowMs: number): void {
+    const { self, site, isInSite, electionTimeoutMs, condition, handOver } = this.#parts;
+    const status = this.#parts.status();
+    const hears = this.#heardIn(status);
+    this.#patience.see(`${status.configuration.configId} ${status.leaderBallot} ${hears.join()}`, nowMs);
+    if (status.believedLeader !== 0) this.#onLeader(status.believedLeader, nowMs);
+    if (nowMs - this.#round.atMs < electionTimeoutMs) return;
+
+    const { health, hasFault, isStrained } = condition();
+    const siteNote: SiteNote = {
+      site,
+      isInSite,
+      isFit: !isStrained && status.behind === null && status.faultySlots === 0,
+      isLeaderChosen: this.#chosen !== null,
+      isHeld: hasFault || nowMs < this.#heldUntilMs,
+      needsCalmMs: this.#patience.needsCalmMs(nowMs),
+      hears,
+      health,
+    };
+    this.#tell(status, { siteNote }, nowMs);
+    const isOutside = status.role === 'leader' && status.believedLeader === self && !isInSite;
+    const isFree = status.transferTarget === 0 && nowMs >= this.#handingOverUntilMs;
+    const next = isOutside && isFree ? this.#successor(status, hears, nowMs) : undefined;
+    this.#round = { atMs: nowMs, decidedUpTo: status.decidedUpTo };
+    this.#obstacle = typeof next === 'number' ? undefined : next;
+    if (typeof next !== 'number') return;
+    // If the hand-over fails, that is a setback too: it makes writes wait.
+    this.#patience.onLeaderInSite(nowMs);
+    this.#handingOverUntilMs = nowMs + HAND_OVER_LASTS * electionTimeoutMs;
+    handOver(next);
+  }
+
+  #tell({ configuration }: CoreStatus, call: SiteCall, nowMs: number): void {
+    const { self, send } = this.#parts;
+    this.onCall(self, call, nowMs);
+    for (const { memberSlot } of configuration.members) if (memberSlot !== self) send(memberSlot, call);
+  }
+
+  #heardIn({ peers, configuration }: CoreStatus): MemberSlot[] {
+    const { self, electionTimeoutMs } = this.#parts;
+    const isHeard = (voter: MemberSlot) =>
+      peers.some(
+        ({ member, heardMsAgo }) => member === voter && heardMsAgo !== null && heardMsAgo <= electionTimeoutMs,
+      );
+    return votersOf(configuration).filter((voter) => voter === self || isHeard(voter));
+  }
+
+  #onLeader(leader: MemberSlot, nowMs: number): void {
+    if (this.#chosen !== null && this.#chosen.member !== leader && nowMs >= this.#chosen.untilMs) this.#chosen = null;
+    if (this.isInSite(leader)) this.#patience.onLeaderInSite(nowMs);
+    else if (nowMs >= this.#handingOverUntilMs) {
+      const isHeld = [...this.#notes.keys()].some((member) => this.#freshNote(member, nowMs)?.isHeld);
+      this.#patience.onLeaderElsewhere(isHeld || this.#chosen?.member === leader, nowMs);
+    }
+  }
+
+  #freshNote(member: MemberSlot, nowMs: number): SiteNote | undefined {
+    const last = this.#notes.get(member);
+    return last && nowMs - last.atMs <= NOTE_LASTS * this.#parts.electionTimeoutMs ? last.note : undefined;
+  }
+
+  #successor(status: CoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | SiteObstacle {
+    // Nodes of earlier releases send no notes.
+    const notes = hears.flatMap((member) => this.#freshNote(member, nowMs) ?? []);
+    if (notes.some(({ isLeaderChosen }) => isLeaderChosen)) return { kind: 'chosen' };
+    if (notes.some(({ isHeld }) => isHeld)) return { kind: 'held' };
+    const candidate = status.peers.find(({ member, decidedUpTo }) => {
+      const note = this.#freshNote(member, nowMs);
+      if (!hears.includes(member) || !this.isInSite(member) || !note?.isFit) return false;
+      const hearsAsMany = hears.every((voter) => note.hears.includes(voter));
+      const isHeardByAll = notes.every((other) => other.hears.includes(member));
+      // The core would make a slow leader hand over again.
+      const isSlow = notes.some((other) => whyWorse(note.health, other.health) !== null);
+      return hearsAsMany && isHeardByAll && !isSlow && decidedUpTo >= this.#round.decidedUpTo;
+    });
+    if (candidate === undefined) return { kind: 'noCandidate' };
+    const needsCalmMs = Math.max(...notes.map((note) => note.needsCalmMs));
+    return needsCalmMs > 0 ? { kind: 'unsteady', needsCalmMs } : candidate.member;
+  }
+}

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { CoreEvent } from '../../paxos/interface.ts';
+import { MemberChanges } from './member-changes.ts';
+import { Reconfiguring } from './reconfiguring.ts';
+
+type Refused = Extract<CoreEvent, { kind: 'reconfigureRefused' }>;
+
+/** What a client hears when the core of this leader answers so. */
+function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
+  let listener: (event: CoreEvent) => void;
+  const change = { kind: 'promote', memberSlot: 2 } as const;
+  const shared = { status: () => ({ role: 'leader', believedLeader: 1 }) as const, nameOf: String };
+  const reconfiguring = new Reconfiguring({
+    ...shared,
+    configuration: () => firstConfiguration([]),
+    submit: () => listener({ kind: 'reconfigureRefused', change, ...answer }),
+    onEvent: (added) => {
+      listener = added;
+      return () => undefined;
+    },
+  });
+  const links = { releaseOf: () => null, sendCall: () => undefined };
+  return new MemberChanges({ ...shared, self: 1, reconfiguring, links, stepDown: async () => undefined }).request(
+    change,
+    60_000,
+  );
+}
+
+it.each(['it may still come into force', 'in other words'])('the kind decides the outcome: %s', async (reason) => {
+  expect(await outcomeAfter({ refusal: 'leadershipLost', reason })).toEqual({ kind: 'unknown' });
+  expect(await outcomeAfter({ refusal: 'unsafe', reason })).toEqual({ kind: 'refused', refusal: 'unsafe', reason });
+});

@@ -1,0 +1,85 @@
+/**
+ * Takes a client's change of the members to the leader, whichever node the client has asked. The leader judges it by the same rules as the
+ * console's changes (paxos/reconfiguration.ts). A leader that is to be removed hands over first.
+ */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import type { ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
+import type { ChangeCall, ChangeOutcome } from '../../shared/contract/calls/member-call.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { Reconfiguring } from './reconfiguring.ts';
+
+const DECIDED_WITHIN_MS = 5000;
+const ASK_AGAIN_MS = 50;
+
+export interface MemberChangesParts {
+  readonly self: MemberSlot;
+  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader'>;
+  readonly nameOf: (member: MemberSlot) => string;
+  readonly reconfiguring: Reconfiguring;
+  readonly stepDown: () => Promise<void>;
+  readonly links: {
+    releaseOf(member: MemberSlot): PeerRelease | null;
+    sendCall(to: MemberSlot, call: ChangeCall): void;
+  };
+}
+
+export class MemberChanges {
+  readonly #parts: MemberChangesParts;
+  readonly #waiting = new Map<number, (outcome: ChangeOutcome) => void>();
+
+  constructor(parts: MemberChangesParts) {
+    this.#parts = parts;
+  }
+
+  /** Asks again only after `notLeader`, which means that nothing was proposed. */
+  async request(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome> {
+    const endMs = performance.now() + timeoutMs;
+    while (performance.now() < endMs) {
+      const outcome = await this.#askLeader(change, endMs - performance.now());
+      if (outcome.kind !== 'notLeader') return outcome;
+      await sleep(ASK_AGAIN_MS);
+    }
+    return { kind: 'notLeader' };
+  }
+
+  onCall(from: MemberSlot, call: ChangeCall): void {
+    const { id } = call;
+    if ('outcome' in call) this.#waiting.get(id)?.(call.outcome);
+    else void this.#lead(call.change).then((outcome) => this.#parts.links.sendCall(from, { id, outcome }));
+  }
+
+  async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome> {
+    const { self, status, links, nameOf } = this.#parts;
+    const leader = status().believedLeader;
+    if (leader === self) return this.#lead(change);
+    const release = links.releaseOf(leader);
+    if (release === null) return { kind: 'notLeader' };
+    if (release === 'first')
+      return {
+        kind: 'refused',
+        refusal: 'olderRelease',
+        reason: `the leader ${nameOf(leader)} runs an older release of Synod: upgrade it first`,
+      };
+    const id = randomInt(2 ** 47);
+    const { promise, resolve } = Promise.withResolvers<ChangeOutcome>();
+    const timer = setTimeout(() => resolve({ kind: 'unknown' }), timeoutMs);
+    this.#waiting.set(id, resolve);
+    links.sendCall(leader, { id, change });
+    const outcome = await promise;
+    clearTimeout(timer);
+    this.#waiting.delete(id);
+    return outcome;
+  }
+
+  async #lead(change: ConfigurationChange): Promise<ChangeOutcome> {
+    const { self, status, stepDown, reconfiguring } = this.#parts;
+    if (change.kind === 'remove' && change.memberSlot === self) await stepDown();
+    if (status().role !== 'leader') return { kind: 'notLeader' };
+    const { outcome, refusal, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);
+    if (outcome === 'changed') return { kind: 'changed', members: configuration.members };
+    return outcome === 'unknown' ? { kind: 'unknown' } : { kind: 'refused', refusal, reason };
+  }
+}

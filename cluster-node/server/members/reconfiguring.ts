@@ -1,0 +1,88 @@
+/**
+ * Follows an operator's change of the configuration to its outcome. The core only reports, sooner or later, that a
+ * configuration is in force or that it refused the change. One change runs at a time; an outcome that was not seen is
+ * `unknown`.
+ */
+import type { AdminResult } from '../../shared/contract/calls/admin.ts';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import type { Configuration, ConfigurationChange } from '../../shared/contract/cluster/configuration.ts';
+import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
+
+type Outcome = AdminResult<'reconfigure'>;
+type Verdict = Pick<Outcome, 'outcome' | 'refusal' | 'reason'>;
+
+const busy = (reason: string): Verdict => ({ outcome: 'refused', refusal: 'busy', reason });
+
+export interface ReconfiguringParts {
+  readonly status: () => Pick<CoreStatus, 'believedLeader'>;
+  readonly configuration: () => Configuration;
+  readonly submit: (input: Input) => void;
+  /** Returns the function that stops listening. */
+  readonly onEvent: (listener: (event: CoreEvent) => void) => () => void;
+  readonly nameOf: (member: MemberSlot) => string;
+}
+
+export class Reconfiguring {
+  readonly #parts: ReconfiguringParts;
+  #isUnderWay = false;
+
+  constructor(parts: ReconfiguringParts) {
+    this.#parts = parts;
+  }
+
+  async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
+    if (this.#isUnderWay) return this.#outcome(busy('another change of the configuration is in progress at this node'));
+    this.#isUnderWay = true;
+    try {
+      return await this.#follow(change, timeoutMs);
+    } finally {
+      this.#isUnderWay = false;
+    }
+  }
+
+  #follow(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
+    const { submit, onEvent, configuration } = this.#parts;
+    const before = configuration().configId;
+    return new Promise((resolve) => {
+      const finish = (verdict: Verdict) => {
+        clearTimeout(timer);
+        stopListening();
+        resolve(this.#outcome(verdict));
+      };
+      const late = `it was not decided within ${timeoutMs} ms and may still be; ask for the configuration before trying again`;
+      const timer = setTimeout(() => finish({ outcome: 'unknown', reason: late }), timeoutMs);
+      const stopListening = onEvent((event) => {
+        if (event.kind === 'reconfigureRefused' && event.change === change) {
+          const { refusal, reason } = event;
+          finish(
+            refusal === 'leadershipLost' ? { outcome: 'unknown', reason } : { outcome: 'refused', refusal, reason },
+          );
+        }
+        if (event.kind !== 'configurationChanged' || event.configuration.configId !== before + 1) return;
+        if (isResultOf(change, event.configuration))
+          finish({ outcome: 'changed', reason: `configuration ${before + 1} is in force` });
+        else finish(busy(`another change was decided first, as configuration ${before + 1}`));
+      });
+      submit({ kind: 'reconfigure', change });
+    });
+  }
+
+  #outcome(verdict: Verdict): Outcome {
+    const { status, configuration } = this.#parts;
+    return { ...verdict, believedLeader: status().believedLeader, configuration: configuration() };
+  }
+}
+
+/** Whether this configuration shows what the change asked for. */
+function isResultOf(change: ConfigurationChange, { members, quorumSizes }: Configuration): boolean {
+  switch (change.kind) {
+    case 'addLearner':
+      return members.some(({ nodeId, role }) => nodeId === change.member.nodeId && role === 'learner');
+    case 'promote':
+      return members.some(({ memberSlot, role }) => memberSlot === change.memberSlot && role === 'voter');
+    case 'remove':
+      return !members.some(({ memberSlot }) => memberSlot === change.memberSlot);
+    case 'setQuorums':
+      return JSON.stringify(quorumSizes) === JSON.stringify(change.quorumSizes);
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Spreads revoked certificates between the members, so that a node whose host was away learns of them without a console.
+ * The list only grows, so it needs no order and no quorum. It is not in the log, where a restore would take it back.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Logger } from 'pino';
+import * as z from 'zod';
+import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
+import { type Revoked, revokedSchema } from '../../shared/contract/cluster/trust.ts';
+import { writeFileDurably } from '../../storage/files.ts';
+import { REVOKED_FILE } from '../../storage/notes.ts';
+
+/** Frames may be lost while a connection stays up. */
+const TELL_AGAIN_MS = 5000;
+
+/** Nodes of earlier releases ignore a call that they do not know. */
+const listSchema = z.object({ revoked: z.array(revokedSchema) });
+
+export interface RevocationsParts {
+  /** `revoke` returns whether any was new. */
+  readonly certificates: { readonly revoked: readonly Revoked[]; revoke(more: readonly Revoked[]): boolean };
+  readonly dataDir: string;
+  readonly logger: Logger;
+}
+
+export class Revocations {
+  readonly #parts: RevocationsParts;
+  readonly #path: string;
+  #writing = Promise.resolve();
+  #told = { count: 0, atMs: 0 };
+
+  constructor(parts: RevocationsParts) {
+    this.#parts = parts;
+    this.#path = join(parts.dataDir, REVOKED_FILE);
+    parts.certificates.revoke(listIn(() => readFileSync(this.#path, 'utf8')));
+  }
+
+  /** The first frame for a member that has connected. null: nothing is revoked. */
+  frame(): MemberCallFrame | null {
+    const { revoked } = this.#parts.certificates;
+    return revoked.length === 0 ? null : { kind: 'memberCall', json: JSON.stringify({ revoked }) };
+  }
+
+  /** The frame, if all members are to get it now. `nowMs` is monotonic. */
+  due(nowMs: number): MemberCallFrame | null {
+    const count = this.#parts.certificates.revoked.length;
+    if (count === this.#told.count && nowMs - this.#told.atMs < TELL_AGAIN_MS) return null;
+    this.#told = { count, atMs: nowMs };
+    return this.frame();
+  }
+
+  /** Resolves once what was new in a member's frame is on the disk. It is in force before that. */
+  hear({ json }: MemberCallFrame): Promise<void> {
+    const { certificates, logger } = this.#parts;
+    if (!certificates.revoke(listIn(() => json))) return this.#writing;
+    logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates from a peer');
+    const text = JSON.stringify({ revoked: certificates.revoked });
+    this.#writing = this.#writing
+      .then(() => writeFileDurably(this.#path, Buffer.from(text)))
+      .catch((error: unknown) => logger.warn({ err: error }, 'revoked certificates not noted'));
+    return this.#writing;
+  }
+}
+
+/** A note that is lost is learned again. */
+function listIn(read: () => string): Revoked[] {
+  try {
+    return listSchema.parse(JSON.parse(read())).revoked;
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,154 @@
+/** Certificates that may be replaced while the node runs, and TLS servers and connections that follow them. */
+import { constants, X509Certificate } from 'node:crypto';
+import type { Socket } from 'node:net';
+import tls from 'node:tls';
+import type { NodeTrust } from '../../shared/contract/cluster/trust.ts';
+
+/** OpenSSL's addition to a certificate (X509_CERT_AUX) that says: trusted for clients, whoever has signed it. */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
+
+/** PEM texts. Read them for each connection and keep no copy, because they change when the files do. */
+export interface TlsTexts {
+  /** One authority, or several while one replaces another. */
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+  /** Only for the client port. */
+  readonly trust?: NodeTrust | undefined;
+  /** Returns a function that stops the calls. Missing: the texts never change. */
+  onChange?(listener: () => void): () => void;
+}
+
+/** Spreading it into the options of `tls.connect` gives the three texts of that moment. */
+export class CurrentTls implements TlsTexts {
+  ca: string;
+  cert: string;
+  key: string;
+  trust: NodeTrust | undefined;
+  readonly #listeners = new Set<() => void>();
+
+  constructor({ ca, cert, key, trust }: TlsTexts) {
+    this.ca = ca;
+    this.cert = cert;
+    this.key = key;
+    this.trust = trust;
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  replace({ ca, cert, key, trust }: TlsTexts): void {
+    Object.assign(this, { ca, cert, key, trust });
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+/**
+ * A server that always shows the current certificate. Open connections stay when it changes, except those whose
+ * authority is no longer trusted.
+ */
+export function createTlsServer(
+  texts: TlsTexts,
+  options: tls.TlsOptions,
+  onSocket: (socket: tls.TLSSocket) => void,
+): tls.Server {
+  const sockets = new Set<tls.TLSSocket>();
+  const clientCas = () => texts.trust?.clientCas ?? [];
+  const current = () => ({
+    ...options,
+    ca: [texts.ca, ...clientCas().map(asAnchor)],
+    cert: texts.cert,
+    key: texts.key,
+    // A resumed session has no chain, in which a revoked authority could be found.
+    ...(clientCas().length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
+  });
+  const allTrusted = () => [texts.ca, ...clientCas()].join('');
+  let trusted = allTrusted();
+  /** The connections that began after an authority was last withdrawn. null: none was. */
+  let since: WeakSet<Socket> | null = null;
+  // An older client that is below another intermediate has to connect again.
+  const isWithdrawn = (socket: tls.TLSSocket) =>
+    since !== null &&
+    !since.has(Reflect.get(socket, '_parent')) &&
+    !isOfAny(shownBy(socket)[0], certificatesIn(trusted));
+  const server = tls.createServer(current(), (socket) => {
+    // A handshake that began before the change was judged by the authorities of then.
+    if (isWithdrawn(socket)) return void socket.destroy();
+    sockets.add(socket);
+    socket.on('close', () => sockets.delete(socket));
+    onSocket(socket);
+  });
+  server.on('connection', (raw: Socket) => since?.add(raw));
+  server.on('keylog', keepChain);
+  texts.onChange?.(() => {
+    // The new context has new ticket keys, so no session of before can be resumed.
+    server.setSecureContext(current());
+    if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
+    trusted = allTrusted();
+    for (const socket of sockets) if (isWithdrawn(socket)) socket.destroy();
+  });
+  return server;
+}
+
+const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
+
+/**
+ * Node gives a client's chain only to the first who asks, and asks itself at the end of the handshake. It also
+ * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before then.
+ */
+function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
+  socket.prependOnceListener('secure', () => shownBy(socket));
+}
+
+/** A client's certificate, and then the others that it has sent. They outlast the socket. */
+export function shownBy(socket: tls.TLSSocket): readonly X509Certificate[] {
+  const known = shownOn.get(socket);
+  if (known !== undefined) return known;
+  const shown: X509Certificate[] = [];
+  for (let one = socket.getPeerX509Certificate(); one !== undefined; one = one.issuerCertificate) shown.push(one);
+  shownOn.set(socket, shown);
+  return shown;
+}
+
+/** Connects with the current certificate. The connection stays until the server's authority is no longer trusted. */
+export function connectTls(texts: TlsTexts, options: tls.ConnectionOptions): tls.TLSSocket {
+  const { ca, cert, key } = texts;
+  const socket = tls.connect({ ...options, ca, cert, key });
+  socket.once('secureConnect', () => {
+    const shown = socket.getPeerX509Certificate();
+    const judge = () => {
+      if (texts.ca !== ca && isOfAny(shown, withdrawnOf(ca, texts.ca)))
+        socket.destroy(new Error('its CA is no longer trusted'));
+    };
+    const stopListening = texts.onChange?.(judge);
+    socket.once('close', () => stopListening?.());
+    // The authorities may have changed during the handshake.
+    judge();
+  });
+  return socket;
+}
+
+/** Lets a chain end at an intermediate, so that its root and its siblings stay untrusted. */
+function asAnchor(certificate: string): string {
+  const der = Buffer.concat([new X509Certificate(certificate).raw, TRUSTED_FOR_CLIENTS]);
+  const lines = der.toString('base64').replace(/.{1,64}/g, '$&\n');
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
+}
+
+function withdrawnOf(before: string, now: string): X509Certificate[] {
+  const kept = certificatesIn(now);
+  return certificatesIn(before).filter((old) => !kept.some((one) => one.publicKey.equals(old.publicKey)));
+}
+
+/** True if one of them has signed it directly. */
+export function isOfAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
+  return shown !== undefined && authorities.some(({ publicKey }) => shown.verify(publicKey));
+}
+
+/** Throws if one of them cannot be parsed. */
+export function certificatesIn(pem: string): X509Certificate[] {
+  const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return texts.map((text) => new X509Certificate(text));
+}

@@ -1,0 +1,89 @@
+/**
+ * Limits connections that have not authenticated yet. Each holds one of the node's file descriptors, so a slow one is
+ * closed, and if there are too many the oldest is closed, because a legitimate client is quick.
+ *
+ * Raw connections are watched, not TLS sockets: node:tls reports a handshake that takes too long but leaves it open.
+ */
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import type { Server, Socket } from 'node:net';
+import { addressOf } from './address.ts';
+
+/** Identifies a connection both before and after the TLS handshake. */
+interface RemoteEnd {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+}
+
+interface TurnedAway {
+  readonly kind: 'slow' | 'overLimit';
+  readonly bytesRead: number;
+}
+
+export interface NewcomersOptions {
+  readonly atMost: number;
+  /** Time allowed from connecting until `admit`. */
+  readonly deadlineMs: number;
+  readonly onTurnedAway?: (remoteAddress: string, reason: string, how: TurnedAway) => void;
+}
+
+export class Newcomers {
+  readonly #options: NewcomersOptions;
+  readonly #waiting = new Map<string, { readonly socket: Socket; readonly deadline: NodeJS.Timeout }>();
+  readonly #closed = new WeakSet<Socket>();
+
+  constructor(server: Server, options: NewcomersOptions) {
+    this.#options = options;
+    server.on('connection', (socket) => this.#watch(socket));
+  }
+
+  /** The remote end is authenticated, so the connection may stay. */
+  admit(connection: RemoteEnd): void {
+    this.#forget(nameOf(connection));
+  }
+
+  /** Closes all that have not been admitted. */
+  clear(): void {
+    for (const [name, { socket }] of this.#waiting) {
+      this.#forget(name);
+      this.#closed.add(socket);
+      socket.destroy();
+    }
+  }
+
+  /** Whether it was closed here, not by its other end. */
+  hasClosed(socket: Socket): boolean {
+    return this.#closed.has(socket);
+  }
+
+  #watch(socket: Socket): void {
+    const name = nameOf(socket);
+    const { atMost, deadlineMs } = this.#options;
+    const [oldest] = this.#waiting.keys();
+    if (oldest !== undefined && this.#waiting.size >= atMost)
+      this.#turnAway(oldest, 'overLimit', `more than ${atMost} at once`);
+    const late = (): void =>
+      this.#turnAway(name, 'slow', `it did not show who it is within ${formatDuration(deadlineMs)}`);
+    this.#waiting.set(name, { socket, deadline: setTimeout(late, deadlineMs).unref() });
+    socket.on('close', () => {
+      if (this.#waiting.get(name)?.socket === socket) this.#forget(name);
+    });
+  }
+
+  #turnAway(name: string, kind: TurnedAway['kind'], reason: string): void {
+    const socket = this.#waiting.get(name)?.socket;
+    this.#forget(name);
+    if (socket === undefined) return;
+    this.#options.onTurnedAway?.(addressOf(socket), reason, { kind, bytesRead: socket.bytesRead });
+    this.#closed.add(socket);
+    socket.destroy();
+  }
+
+  #forget(name: string): void {
+    clearTimeout(this.#waiting.get(name)?.deadline);
+    this.#waiting.delete(name);
+  }
+}
+
+function nameOf({ remoteAddress, remotePort }: RemoteEnd): string {
+  return `${remoteAddress} ${remotePort}`;
+}

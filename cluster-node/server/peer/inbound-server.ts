@@ -1,0 +1,222 @@
+/**
+ * The server that peers connect to in order to send. A connection counts only after three checks: its certificate is
+ * the cluster's, the certificate names the node that the hello says, and that node is allowed to connect. There is one
+ * connection per member: a newer one ends the older. A connection for a snapshot is passed on after the hello and does
+ * not count.
+ */
+import type { Socket } from 'node:net';
+import type tls from 'node:tls';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { supersedes } from '../../shared/contract/cluster/generation.ts';
+import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { createTlsServer } from '../net/current-tls.ts';
+import { listenOn } from '../net/listen.ts';
+import { Newcomers } from '../net/newcomers.ts';
+import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
+import { FrameSplitter } from './frame-splitter.ts';
+import { type PeerTls, peerNodeIds } from './identity.ts';
+import { helloMismatch } from './outbound-link.ts';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { BACKUPS_PROTOCOL, releaseAt, releaseOffer } from './release.ts';
+
+/** Timeout for handshake and hello together. */
+const HELLO_TIMEOUT_MS = 4000;
+/** Connections that have not sent a valid hello. A cluster has a handful of members. */
+const NEWCOMERS_AT_MOST = 64;
+/** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
+const SILENCE_MS = 3000;
+const LAST_CHANCE_MS = 500;
+const MAX_UNREAD_BYTES = 64 * 1024;
+/** Pings also come with messages, thousands in a second. */
+const PONG_AGAIN_MS = 200;
+const TLS_RECORD_BYTES = 16 * 1024;
+const PONG = encodeFrame({ kind: 'pong' });
+
+export interface InboundServerOptions {
+  readonly hello: Hello;
+  /** A node whose certificate is valid and names it has sent this hello, which is judged next. */
+  readonly onHello?: (hello: Hello) => void;
+  /** Whether nodes of earlier generations are told to stand down. Missing: they are. */
+  readonly hasServed?: (() => boolean) | undefined;
+  /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
+  readonly knownAs: (hello: Hello) => MemberAddress | string;
+  /** Why this authenticated node must be refused; null if it is allowed. */
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  /**
+   * Why a member with this many records on its disk must be disconnected; null if it may stay. Called in the order of
+   * the member's reports.
+   */
+  readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
+  readonly tls: PeerTls;
+  /** This member has connected and was accepted. */
+  readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
+  /** A part of a large message has come. */
+  readonly onArriving?: (from: MemberSlot) => void;
+  readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame, bytes: number) => void;
+  readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
+  /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
+  readonly onBackupConnection?: ((socket: tls.TLSSocket) => void) | undefined;
+  readonly onRefused: (remote: string, reason: string) => void;
+}
+
+export class InboundServer {
+  readonly #options: InboundServerOptions;
+  readonly #server: tls.Server;
+  readonly #newcomers: Newcomers;
+  readonly #sockets = new Set<tls.TLSSocket>();
+  readonly #byMember = new Map<MemberSlot, tls.TLSSocket>();
+  readonly #pongedAtMs = new WeakMap<tls.TLSSocket, number>();
+
+  constructor(options: InboundServerOptions) {
+    this.#options = options;
+    this.#server = createTlsServer(
+      options.tls,
+      {
+        ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseOffer.ALPNProtocols],
+        requestCert: true,
+        // Unauthorized peers are refused in #accept, where the reason can be sent and logged; node:tls would drop the
+        // connection silently.
+        rejectUnauthorized: false,
+        minVersion: 'TLSv1.3',
+        noDelay: true,
+      },
+      (socket) => this.#accept(socket),
+    );
+    this.#newcomers = new Newcomers(this.#server, {
+      atMost: NEWCOMERS_AT_MOST,
+      deadlineMs: HELLO_TIMEOUT_MS,
+      onTurnedAway: options.onRefused,
+    });
+    this.#server.on('tlsClientError', (error, socket) => {
+      // Someone who hangs up during the handshake, such as a port scan, is not worth a log line.
+      if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET')
+        options.onRefused(socket.remoteAddress ?? 'unknown address', error.message);
+    });
+  }
+
+  /** Rejects with EADDRINUSE and the like. */
+  listen(address: { host: string; port: number }): Promise<void> {
+    return listenOn(this.#server, address);
+  }
+
+  close(): Promise<void> {
+    this.#newcomers.clear();
+    for (const socket of this.#sockets) socket.destroy();
+    return new Promise((resolve) => this.#server.close(() => resolve()));
+  }
+
+  #accept(socket: tls.TLSSocket): void {
+    const splitter = new FrameSplitter();
+    let member: MemberSlot = 0;
+    this.#sockets.add(socket);
+    socket.setTimeout(SILENCE_MS).on('timeout', () => endIfSilent(socket));
+    socket.on('error', () => undefined);
+    socket.on('close', () => {
+      this.#sockets.delete(socket);
+      if (this.#byMember.get(member) === socket) this.#byMember.delete(member);
+    });
+    if (!socket.authorized) {
+      this.#refuse(socket, `its certificate is not of this cluster: ${String(socket.authorizationError)}`);
+      return;
+    }
+    if (socket.alpnProtocol === BACKUPS_PROTOCOL) {
+      const { onBackupConnection = () => socket.destroy() } = this.#options;
+      this.#newcomers.admit(socket);
+      return onBackupConnection(socket);
+    }
+    const onData = (chunk: Buffer): void => {
+      // On a thin link, the peer's pings wait behind a large message.
+      if (member !== 0 && chunk.length >= TLS_RECORD_BYTES) {
+        this.#pong(socket);
+        this.#options.onArriving?.(member);
+      }
+      try {
+        for (const body of splitter.push(chunk)) {
+          const frame = decodeFrame(body);
+          if (member !== 0) this.#onFrame(socket, member, { frame, bytes: body.length });
+          else if (frame.kind === 'hello' && frame.purpose === 'snapshot') {
+            // The peer sends nothing before our hello, so this chunk cannot contain bytes of the next protocol.
+            socket.off('data', onData).setTimeout(0);
+            return this.#options.onSnapshotConnection(this.#welcome(socket, frame).memberSlot, socket);
+          } else member = this.#welcome(socket, frame).memberSlot;
+          if (socket.destroyed) return;
+        }
+      } catch (error) {
+        if (!(error instanceof Refusal) && (error as Error).name !== 'FrameError') throw error;
+        this.#refuse(socket, (error as Error).message);
+      }
+    };
+    socket.on('data', onData);
+  }
+
+  #refuse(socket: tls.TLSSocket, reason: string): void {
+    this.#options.onRefused(socket.remoteAddress ?? 'unknown address', reason);
+    socket.end(encodeFrame({ kind: 'refused', reason: reason.slice(0, 500) }));
+    socket.destroySoon();
+  }
+
+  /** Returns the connecting member. Throws Refusal if it is not allowed. */
+  #welcome(socket: tls.TLSSocket, frame: Frame): MemberAddress {
+    const { hello, knownAs, flawOf } = this.#options;
+    if (frame.kind !== 'hello') throw new Refusal(`a ${frame.kind} came before the hello`);
+    const claimed = peerNodeIds(socket);
+    if (!claimed.includes(frame.nodeId))
+      throw new Refusal(`says it is ${frame.nodeId} but its certificate is for ${claimed.join(', ') || 'no node'}`);
+    const { protocolVersion, clusterId } = hello;
+    this.#options.onHello?.(frame);
+    if (supersedes(clusterId, frame.clusterId)) {
+      // Our hello tells a former member that it must stand down. Until we have served, it may be the real cluster.
+      if (this.#options.hasServed?.() ?? true) socket.write(encodeFrame(hello));
+      throw new Refusal(`${frame.nodeId} belongs to the cluster as it was before it was recovered or restored`);
+    }
+    const mismatch = helloMismatch(frame, { ...frame, protocolVersion, clusterId });
+    if (mismatch !== null) throw new Refusal(mismatch);
+    const peer = knownAs(frame);
+    if (typeof peer === 'string') throw new Refusal(peer);
+    const other = helloMismatch(frame, { ...frame, memberSlot: peer.memberSlot }) ?? flawOf(frame, releaseAt(socket));
+    if (other !== null) throw new Refusal(other);
+    if (frame.purpose === 'messages') {
+      this.#checkLog(peer.memberSlot, frame);
+      this.#byMember.get(peer.memberSlot)?.destroy();
+      this.#byMember.set(peer.memberSlot, socket);
+    }
+    this.#newcomers.admit(socket);
+    socket.write(encodeFrame(hello));
+    this.#options.onWelcome(peer, frame);
+    return peer;
+  }
+
+  #checkLog(member: MemberSlot, { syncedUpTo }: Pick<Hello, 'syncedUpTo'>): void {
+    const flaw = this.#options.flawOfLog(member, syncedUpTo);
+    if (flaw !== null) throw new Refusal(flaw);
+  }
+
+  /** A peer that keeps pinging and reads nothing gets no more answers. */
+  #pong(socket: tls.TLSSocket): void {
+    const nowMs = performance.now();
+    if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
+    this.#pongedAtMs.set(socket, nowMs);
+    if (socket.writable && socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
+  }
+
+  #onFrame(socket: tls.TLSSocket, member: MemberSlot, { frame, bytes }: { frame: Frame; bytes: number }): void {
+    if (frame.kind === 'ping') {
+      this.#checkLog(member, frame);
+      this.#pong(socket);
+    } else if (frame.kind === 'hello' || frame.kind === 'refused' || frame.kind === 'pong')
+      throw new Refusal(`an unexpected ${frame.kind}`);
+    else this.#options.onMessage(member, frame, bytes);
+  }
+}
+
+/** If this process stood still, the peer's bytes wait unread. If the peer did too, it needs a moment to send some. */
+function endIfSilent(socket: Socket): void {
+  const { bytesRead } = socket;
+  setTimeout(() => socket.bytesRead === bytesRead && socket.destroy(), LAST_CHANCE_MS).unref();
+}
+
+class Refusal extends Error {
+  override readonly name = 'Refusal';
+}

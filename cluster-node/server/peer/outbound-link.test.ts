@@ -1,0 +1,103 @@
+import dns from 'node:dns';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import tls from 'node:tls';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import {
+  createAuthority,
+  issue,
+  type KeyPair,
+  peerLeaf,
+} from '../../../electron/engine/state/certificates/certificates.ts';
+import type { SystemError } from '../../shared/contract/common/system-error.ts';
+import { CurrentTls } from '../net/current-tls.ts';
+import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { OutboundLink } from './outbound-link.ts';
+import { ToldLength } from './told-length.ts';
+
+const peer = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
+const hello: Hello = {
+  ...peer,
+  kind: 'hello',
+  protocolVersion: PEER_PROTOCOL_VERSION,
+  clusterId: 'c-test0001',
+  purpose: 'messages',
+  incarnation: '0123456789abcdef',
+  syncedUpTo: 0,
+};
+
+async function textsOf(signer: KeyPair, ...trusted: KeyPair[]) {
+  const { certificate: cert, key } = await issue(signer, peerLeaf(peer.nodeId, peer.address), Date.now());
+  return { ca: trusted.map(({ certificate }) => certificate).join(''), cert, key };
+}
+
+it("stays through a renewal and a new authority, and ends when the peer's is withdrawn", async () => {
+  const old = await createAuthority(hello.clusterId, Date.now());
+  const next = await createAuthority(hello.clusterId, Date.now());
+  const accepted: tls.TLSSocket[] = [];
+  const server = tls.createServer(await textsOf(old, old), (socket) => {
+    accepted.push(socket.on('error', () => undefined));
+    socket.write(encodeFrame(hello));
+  });
+  await once(server.listen(0, peer.address), 'listening');
+  const current = new CurrentTls(await textsOf(old, old));
+  const changes = [await textsOf(old, old), await textsOf(next, old, next)];
+  const withdrawal = await textsOf(next, next);
+  const [up, down] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const link = new OutboundLink({
+    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    peer: { ...peer, name: 'node-2', clientPort: 1, peerPort: (server.address() as AddressInfo).port },
+    hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
+    flawOf: () => null,
+    tls: current,
+    onUp: up.resolve,
+    onDown: down.resolve,
+    onFailure: () => undefined,
+  });
+  onTestFinished(() => {
+    link.close();
+    for (const socket of accepted) socket.destroy();
+    server.close();
+  });
+  link.open();
+  await up.promise;
+  for (const texts of changes) current.replace(texts);
+  link.send(Buffer.from('still there'), true);
+  let heard = '';
+  await new Promise<void>((resolve) =>
+    accepted[0]?.on('data', (chunk: Buffer) => {
+      heard += chunk.toString();
+      if (heard.includes('still there')) resolve();
+    }),
+  );
+  current.replace(withdrawal);
+  expect(await down.promise).toBe('its CA is no longer trusted');
+});
+
+it('tells of a name that does not resolve, until the link is closed', async () => {
+  const authority = await createAuthority(hello.clusterId, Date.now());
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation((hostname, ...rest) => {
+    process.nextTick(
+      rest.at(-1) as () => void,
+      Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname }),
+    );
+  });
+  onTestFinished(() => lookup.mockRestore());
+  const told: (SystemError | null)[] = [];
+  const first = Promise.withResolvers<number>();
+  const link = new OutboundLink({
+    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    peer: { ...peer, name: 'node-2', clientPort: 1, address: 'localhost' },
+    hello,
+    flawOf: () => null,
+    tls: new CurrentTls(await textsOf(authority, authority)),
+    onUp: () => undefined,
+    onDown: () => undefined,
+    onFailure: () => undefined,
+    onUnresolved: (error) => first.resolve(told.push(error)),
+  });
+  link.open();
+  await first.promise;
+  link.close();
+  expect(told).toEqual([{ code: 'ENOTFOUND', address: 'localhost' }, null]);
+});

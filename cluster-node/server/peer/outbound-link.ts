@@ -1,0 +1,277 @@
+/**
+ * The connection on which this node sends to one peer; the peer sends on a connection of its own. A lost connection is
+ * retried for ever: after 20 ms, then with a back-off of up to 1 s. Pings detect a dead path, because after a cut the
+ * kernel's retransmissions may pause for many seconds after the path has healed.
+ */
+import { isIP } from 'node:net';
+import type tls from 'node:tls';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../shared/contract/calls/recording.ts';
+import { connectTls } from '../net/current-tls.ts';
+import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
+import { FrameSplitter } from './frame-splitter.ts';
+import { checkNodeIdentity, type PeerTls } from './identity.ts';
+import { OutboundQueue } from './outbound-queue.ts';
+import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { PageUnderWay } from './page-under-way.ts';
+import { releaseAt, releaseOffer } from './release.ts';
+import { smallPacketsPass } from './small-packets.ts';
+import type { ToldLength } from './told-length.ts';
+import {
+  isUnresolved,
+  LOOKUP_TIMEOUT,
+  type SystemError,
+  systemErrorOf,
+} from '../../shared/contract/common/system-error.ts';
+
+const FIRST_RETRY_MS = 20;
+const LAST_RETRY_MS = 1000;
+/** For each of the three round trips that make a connection: TCP, TLS and the hellos. */
+const CONNECT_TIMEOUT_MS = 1500;
+const PING_MS = 500;
+const SILENCE_MS = 2000;
+/** Size limit of one write, so that completed writes show progress even on a slow path. */
+const WRITE_BYTES = 256 * 1024;
+
+export interface PeerAddress extends MemberAddress {
+  /** The previous address of a member that moves. It may still be there, so both addresses are tried in turn. */
+  readonly before?: Pick<MemberAddress, 'address' | 'peerPort'>;
+}
+
+export interface OutboundLinkOptions {
+  readonly peer: PeerAddress;
+  readonly hello: Hello;
+  readonly length: ToldLength;
+  /** The node answered with this hello, which is judged next. */
+  readonly onHello?: (hello: Hello) => void;
+  /** Why the node that answered with this hello must be refused; null if it is fine. */
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  readonly tls: PeerTls;
+  readonly onUp: () => void;
+  /** Only after `onUp`. */
+  readonly onDown: (reason: string) => void;
+  /** The peer cannot be reached, or refuses this node: reported when the reason changes. */
+  readonly onFailure: (reason: string) => void;
+  /** The peer answers, but the connection fails. Repeated every `LINK_FLAW_AGAIN_MS`. */
+  readonly onFlaw?: (flaw: LinkFlaw, reason: string) => void;
+  /** The peer's name does not resolve. null: that no longer keeps the link down. */
+  readonly onUnresolved?: (error: SystemError | null) => void;
+}
+
+export class OutboundLink {
+  readonly page = new PageUnderWay();
+  readonly #options: OutboundLinkOptions;
+  readonly #queue = new OutboundQueue();
+  #socket: tls.TLSSocket | null = null;
+  #isUp = false;
+  /** The next attempt goes to the peer's previous address. */
+  #isAtBefore = false;
+  #isClosed = false;
+  #dueFlush: NodeJS.Immediate | undefined;
+  /** The peer answers pings sparingly, so it can be sent many. */
+  #takesPings = false;
+  #failures = 0;
+  #failedLookups = 0;
+  #lastFailure = '';
+  #flawDueAtMs = 0;
+  #timer: NodeJS.Timeout | null = null;
+
+  constructor(options: OutboundLinkOptions) {
+    this.#options = options;
+  }
+
+  get isUp(): boolean {
+    return this.#isUp;
+  }
+
+  open(): void {
+    if (!this.#isClosed) this.#connect();
+  }
+
+  /** The peer is known to be up: start a pending reconnection now. */
+  hurry(): void {
+    if (this.#isClosed || this.#timer === null) return;
+    clearTimeout(this.#timer);
+    this.#connect();
+  }
+
+  /** Sends with everything else of this event-loop turn, at `flush` or at its end; lost when the connection is down. */
+  send(frame: Buffer, isEssential: boolean): void {
+    if (!this.#isUp) return;
+    this.#queue.push({ bytes: frame, isEssential });
+    this.#dueFlush ??= setImmediate(() => this.flush());
+  }
+
+  flush(): void {
+    clearImmediate(this.#dueFlush);
+    this.#dueFlush = undefined;
+    const socket = this.#socket;
+    if (!this.#isUp || socket === null) return;
+    while (!this.#queue.isEmpty && !socket.writableNeedDrain) socket.write(this.#queue.take(WRITE_BYTES, this.#news()));
+  }
+
+  #news(): Buffer | null {
+    const syncedUpTo = this.#takesPings ? this.#options.length.news() : null;
+    return syncedUpTo === null ? null : encodeFrame({ kind: 'ping', syncedUpTo });
+  }
+
+  close(): void {
+    this.#noteLookup(null);
+    this.#isClosed = true;
+    if (this.#timer) clearTimeout(this.#timer);
+    if (this.#isUp) this.flush();
+    this.#socket?.end();
+    this.#socket?.destroySoon();
+  }
+
+  #connect(): void {
+    this.#timer = null;
+    const { peer, tls: keys, hello } = this.#options;
+    const { address, peerPort } = this.#isAtBefore ? (peer.before ?? peer) : peer;
+    const socket = connectTls(keys, {
+      ...releaseOffer,
+      host: address,
+      port: peerPort,
+      minVersion: 'TLSv1.3',
+      checkServerIdentity: checkNodeIdentity(peer.nodeId),
+    });
+    this.#socket = socket;
+    let reason = 'the connection was closed';
+    // Counted in turns of the timer, so that a stall of this process is not the peer's silence.
+    let silentMs = 0;
+    let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
+    socket.once('lookup', (error) => {
+      const failure = systemErrorOf(error);
+      unresolved = failure && isUnresolved(failure) ? failure : null;
+    });
+    socket.setNoDelay(true);
+    const guard = setTimeout(() => {
+      if (!socket.connecting && !socket.authorized) void this.#onStalledHandshake({ host: address, port: peerPort });
+      socket.destroy(new Error('no answer'));
+    }, CONNECT_TIMEOUT_MS);
+    const pings = setInterval(() => {
+      silentMs += PING_MS;
+      if (silentMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
+      else if (this.#isUp && !socket.writableNeedDrain)
+        socket.write(encodeFrame({ kind: 'ping', syncedUpTo: this.#options.length.now }));
+    }, PING_MS);
+    const splitter = new FrameSplitter();
+    const onStep = () => {
+      silentMs = 0;
+      guard.refresh();
+    };
+    socket.on('connect', onStep);
+    socket.on('secureConnect', () => {
+      onStep();
+      socket.write(encodeFrame({ ...hello, syncedUpTo: this.#options.length.now }));
+    });
+    socket.on('drain', () => {
+      // A slow path that still accepts bytes is not dead, even if its pongs are late.
+      silentMs = 0;
+      this.flush();
+    });
+    socket.on('data', (chunk: Buffer) => {
+      silentMs = 0;
+      try {
+        for (const body of splitter.push(chunk)) {
+          const refusal = this.#onFrame(decodeFrame(body), socket);
+          if (refusal !== null) throw new Error(refusal);
+          clearTimeout(guard);
+        }
+      } catch (error) {
+        socket.destroy(error as Error);
+      }
+    });
+    socket.on('error', (error) => {
+      const { code } = error as NodeJS.ErrnoException;
+      reason = error.message || String(code);
+      if (socket.authorizationError) this.#tellFlaw(flawOfCertificate(error), reason);
+      // Found by this end, or reported by the other.
+      else if (code?.endsWith('BAD_RECORD_MAC')) this.#tellFlaw('corrupted', 'bytes were changed on the way');
+    });
+    socket.on('close', () => {
+      clearTimeout(guard);
+      clearInterval(pings);
+      if (!this.#isAtBefore) this.#noteLookup(unresolved);
+      this.#onClosed(reason);
+    });
+  }
+
+  /** Why the connection must end, or null. */
+  #onFrame(frame: Frame, socket: tls.TLSSocket): string | null {
+    if (frame.kind === 'pong' && this.#isUp) return null;
+    if (frame.kind === 'refused') return this.#tellFlaw('refusedByPeer', `refused by the peer: ${frame.reason}`);
+    if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
+    this.#options.onHello?.(frame);
+    const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });
+    if (mismatch !== null) return this.#tellFlaw('identity', mismatch);
+    const flaw = this.#options.flawOf(frame, releaseAt(socket));
+    if (flaw !== null) return this.#tellFlaw('data', flaw);
+    this.#flawDueAtMs = 0;
+    this.#isUp = true;
+    this.#takesPings = isAtLeast(releaseAt(socket), 'logReports');
+    this.#options.length.onWelcome();
+    this.#failures = 0;
+    this.#lastFailure = '';
+    this.#noteLookup(null);
+    this.#options.onUp();
+    return null;
+  }
+
+  async #onStalledHandshake(address: { readonly host: string; readonly port: number }): Promise<void> {
+    if (performance.now() >= this.#flawDueAtMs && (await smallPacketsPass(address)) && !this.#isUp)
+      this.#tellFlaw('largePackets', 'the TLS handshake gets no answer, although small packets pass');
+  }
+
+  /** One lookup may time out only because this process stood still. */
+  #noteLookup(error: SystemError | null): void {
+    if (this.#isClosed) return;
+    if (this.#failedLookups > 0) this.#options.onUnresolved?.(error);
+    this.#failedLookups = error === null ? 0 : this.#failedLookups + 1;
+  }
+
+  /** Returns the reason. */
+  #tellFlaw(flaw: LinkFlaw, reason: string): string {
+    if (performance.now() < this.#flawDueAtMs || this.#isClosed) return reason;
+    this.#flawDueAtMs = performance.now() + LINK_FLAW_AGAIN_MS;
+    this.#options.onFlaw?.(flaw, reason);
+    return reason;
+  }
+
+  #onClosed(reason: string): void {
+    this.#socket = null;
+    const wasUp = this.#isUp;
+    this.#isUp = false;
+    this.#queue.clear();
+    this.page.forget();
+    if (this.#isClosed) return;
+    if (wasUp) this.#options.onDown(reason);
+    else {
+      if (!this.#isAtBefore && reason !== this.#lastFailure) this.#options.onFailure((this.#lastFailure = reason));
+      // After a working connection, the next attempt tries the same address first.
+      this.#isAtBefore = this.#options.peer.before !== undefined && !this.#isAtBefore;
+    }
+    const delayMs = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** this.#failures++);
+    this.#timer = setTimeout(() => this.#connect(), delayMs * (0.5 + Math.random() / 2));
+  }
+}
+
+/** OpenSSL's errors have a code. That of `checkNodeIdentity` has none. */
+function flawOfCertificate({ code }: NodeJS.ErrnoException): LinkFlaw {
+  if (code === undefined) return 'identity';
+  return code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID' ? 'expired' : 'certificate';
+}
+
+function pick({ nodeId, memberSlot }: MemberAddress): Pick<Hello, 'nodeId' | 'memberSlot'> {
+  return { nodeId, memberSlot };
+}
+
+/** The first field in which a hello differs from what it should be, in words; null when none does. */
+export function helloMismatch(
+  found: Hello,
+  wanted: Pick<Hello, 'protocolVersion' | 'clusterId' | 'nodeId' | 'memberSlot'>,
+): string | null {
+  for (const field of ['protocolVersion', 'clusterId', 'nodeId', 'memberSlot'] as const)
+    if (found[field] !== wanted[field]) return `${field} is ${found[field]} there, ${wanted[field]} was expected`;
+  return null;
+}

@@ -1,0 +1,25 @@
+/**
+ * Tells which log entries, snapshots and frames a peer knows. Nodes agree on that in the TLS handshake (ALPN), which
+ * those of the first release ignore; they would refuse a longer hello.
+ */
+import type { TLSSocket } from 'node:tls';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+
+/** The newest first, because a server chooses its first that the client knows too. */
+const protocols = new Map<string, PeerRelease>([
+  ['synod/6', 'stamps'],
+  ['synod/5', 'logReports'],
+  ['synod/4', 'snapshotsByBytes'],
+  ['synod/3', 'largeRequests'],
+  ['synod/2', 'administration'],
+]);
+
+/** TLS options for both ends of a connection. */
+export const releaseOffer = { ALPNProtocols: [...protocols.keys()] };
+
+/** Chosen instead by a connection that asks about backups (backups/exchange.ts). */
+export const BACKUPS_PROTOCOL = 'synod-backups';
+
+export function releaseAt({ alpnProtocol }: TLSSocket): PeerRelease {
+  return protocols.get(alpnProtocol || '') ?? 'first';
+}

@@ -1,0 +1,85 @@
+import { once } from 'node:events';
+import tls from 'node:tls';
+import { pino } from 'pino';
+import { expect, it, onTestFinished } from 'vitest';
+import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+import { freePorts } from '../../../test/fixtures/free-ports.ts';
+import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
+import { LinkFilter } from './link-filter.ts';
+import { Transport } from './transport.ts';
+
+const address = '127.0.0.1';
+const clusterId = 'c-test0001';
+const LATER = `${clusterId}/2/1766745000000`;
+
+it("believes a later generation on a member's word, and not on that of a removed node", async () => {
+  const authority = await createAuthority(clusterId, Date.now());
+  const keysOf = async (nodeId: string) => {
+    const { certificate: cert, key } = await issue(authority, peerLeaf(nodeId, address), Date.now());
+    return { ca: authority.certificate, cert, key };
+  };
+  const ports = await freePorts(3);
+  const nodeAt = (memberSlot: number) => {
+    const peerPort = ports[memberSlot - 1] ?? 0;
+    return {
+      memberSlot,
+      nodeId: `n-0000000${memberSlot}`,
+      name: `node-${memberSlot}`,
+      address,
+      peerPort,
+      clientPort: 1,
+    };
+  };
+  const [self, member, removed] = [nodeAt(1), nodeAt(2), nodeAt(3)];
+  const helloOf = (node: typeof self, generationId: string): Hello => ({
+    ...node,
+    kind: 'hello',
+    protocolVersion: PEER_PROTOCOL_VERSION,
+    clusterId: generationId,
+    purpose: 'messages',
+    incarnation: '0123456789abcdef',
+    syncedUpTo: 0,
+  });
+  const heard: string[] = [];
+  let hasServed = false;
+  const nothing = () => null;
+  const transport = new Transport({
+    hello: helloOf(self, `${clusterId}/2/1`),
+    storage: { foundUpTo: 0, votedUpTo: 0 },
+    onInbound: () => undefined,
+    self,
+    peers: [member, removed],
+    tls: await keysOf(self.nodeId),
+    filter: new LinkFilter(self.memberSlot),
+    logger: pino({ level: 'silent' }),
+    flawOf: nothing,
+    flawOfLog: nothing,
+    onMessage: nothing,
+    onDigest: nothing,
+    onMemberCall: nothing,
+    onLink: nothing,
+    onPlace: nothing,
+    onSnapshotConnection: nothing,
+    onSuperseded: (generationId) => heard.push(generationId),
+    hasServed: () => hasServed,
+  });
+  transport.reach([member]);
+  await transport.open();
+  onTestFinished(() => transport.close());
+  /** Returns whether the answer names this node's generation. */
+  const sayHello = async (node: typeof self, generationId = LATER) => {
+    const way = { host: address, port: self.peerPort, checkServerIdentity: () => undefined };
+    const socket = tls.connect({ ...way, ...(await keysOf(node.nodeId)) });
+    const answer: Buffer[] = [];
+    socket.on('data', (bytes: Buffer) => answer.push(bytes)).write(encodeFrame(helloOf(node, generationId)));
+    await once(socket, 'close');
+    return Buffer.concat(answer).includes(encodeFrame(helloOf(self, `${clusterId}/2/1`)));
+  };
+  expect(await sayHello(removed, clusterId)).toBe(false);
+  hasServed = true;
+  expect(await sayHello(removed, clusterId)).toBe(true);
+  await sayHello(removed);
+  expect(heard).toEqual([]);
+  await sayHello(member);
+  expect(heard).toEqual([LATER]);
+});

@@ -1,0 +1,269 @@
+/**
+ * How nodes reach each other: for every ordered pair one TLS connection, from the sender to the receiver, with
+ * certificates on both sides. Messages may be lost (a connection is down, a queue is full, a fault drops them) but
+ * never altered, and those that arrive on one connection arrive in order. Nothing is ever resent here: Paxos does that.
+ *
+ * The set of peers changes with the configuration (`reach`), and a peer's address changes when it reports that it has
+ * moved. A node of the cluster that is not known here yet is answered at the address in its hello: it may be a member
+ * of a configuration that this node has yet to learn.
+ */
+import type { Socket } from 'node:net';
+import type { Logger } from 'pino';
+import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
+import { supersedes } from '../../shared/contract/cluster/generation.ts';
+import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
+import type { LinkFlaw } from '../../shared/contract/calls/recording.ts';
+import { LineLimit } from '../net/line-limit.ts';
+import { type DigestFrame, encodeFrame, type Hello } from './codec.ts';
+import type { PeerTls } from './identity.ts';
+import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
+import type { LinkFilter } from './link-filter.ts';
+import { OutboundLink, type PeerAddress } from './outbound-link.ts';
+import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { type OwnLog, ToldLength } from './told-length.ts';
+import type { SystemError } from '../../shared/contract/common/system-error.ts';
+
+const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
+/** Nodes of the cluster that this one has not learned of yet. */
+const STRANGERS_AT_MOST = 8;
+
+export interface TransportOptions {
+  /** This node's own hello. */
+  readonly hello: Hello;
+  readonly storage: OwnLog;
+  readonly self: MemberAddress;
+  readonly peers: readonly PeerAddress[];
+  readonly tls: PeerTls;
+  readonly filter: LinkFilter;
+  readonly logger: Logger;
+  readonly meter?: PeerMeter;
+  /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
+  /** Likewise for a member that has this many records on its disk now. */
+  readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
+  readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
+  readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
+  readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
+  /** The member has made a new connection for its messages. */
+  readonly onInbound: (member: MemberSlot) => void;
+  readonly onLink: (member: MemberSlot, isUp: boolean) => void;
+  readonly onFlaw?: (member: MemberSlot, flaw: LinkFlaw, reason: string) => void;
+  readonly onUnresolved?: (member: MemberSlot, error: SystemError | null) => void;
+  /** A member with a valid certificate is in this later generation of the cluster. */
+  readonly onSuperseded: (generationId: string) => void;
+  /** A node with a valid certificate is in an earlier generation of the cluster. */
+  readonly onFormer?: (hello: Hello) => void;
+  readonly onArriving?: InboundServerOptions['onArriving'];
+  readonly hasServed?: InboundServerOptions['hasServed'];
+  /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
+  readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
+  /**
+   * A peer opened a connection for a snapshot. The handler owns the socket from here on, including any bytes read
+   * beyond the hello.
+   */
+  readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
+  readonly onBackupConnection?: InboundServerOptions['onBackupConnection'];
+}
+
+export class Transport {
+  readonly #hello: Hello;
+  readonly #options: TransportOptions;
+  readonly #links = new Map<MemberSlot, { readonly peer: PeerAddress; readonly link: OutboundLink }>();
+  readonly #strangers = new Map<MemberSlot, MemberAddress>();
+  /** These outlast the links. */
+  readonly #lengths = new Map<MemberSlot, ToldLength>();
+  /** Members whose log is shorter than it was. */
+  readonly #forgetful = new Set<MemberSlot>();
+  readonly #server: InboundServer;
+  #encoded: { readonly message: PeerMessage | DigestFrame | MemberCallFrame; readonly frame: Buffer } | null = null;
+  #wanted: readonly PeerAddress[];
+  #isOpen = false;
+
+  constructor(options: TransportOptions) {
+    this.#options = options;
+    this.#wanted = options.peers;
+    const { filter, logger } = options;
+    this.#hello = options.hello;
+    const refusals = new LineLimit(REFUSAL_LINES);
+    this.#server = new InboundServer({
+      hello: this.#hello,
+      onHello: (hello) => this.#onHello(hello),
+      hasServed: options.hasServed,
+      knownAs: (hello) => this.#recognize(hello),
+      flawOf: options.flawOf,
+      flawOfLog: (from, syncedUpTo) => {
+        const flaw = options.flawOfLog(from, syncedUpTo);
+        this.#forgetful[flaw === null ? 'delete' : 'add'](from);
+        return flaw;
+      },
+      tls: options.tls,
+      onWelcome: ({ memberSlot, nodeId }, hello) => {
+        options.onPlace(nodeId, hello);
+        this.#links.get(memberSlot)?.link.hurry();
+        if (hello.purpose === 'messages') options.onInbound(memberSlot);
+      },
+      onArriving: (from) => filter.dropsFrom(from) || options.onArriving?.(from),
+      onMessage: (from, message, bytes) => {
+        if (filter.dropsFrom(from)) return;
+        if (options.meter) options.meter.of(from).receivedBytes += bytes;
+        if (message.kind === 'heartbeatReply') this.#links.get(from)?.link.page.onHeartbeatReply(message.sequence);
+        if (message.kind === 'stateDigest') options.onDigest(from, message);
+        else if (message.kind === 'memberCall') options.onMemberCall(from, message);
+        else options.onMessage(from, message);
+      },
+      onSnapshotConnection: (from, socket) => {
+        if (filter.dropsFrom(from) || filter.dropsTo(from)) socket.destroy();
+        else options.onSnapshotConnection(from, socket);
+      },
+      onBackupConnection: options.onBackupConnection,
+      onRefused: (remote, reason) => {
+        const leftOut = refusals.next();
+        if (leftOut === null) return;
+        const before = leftOut > 0 ? { notLoggedBefore: leftOut } : {};
+        logger.warn({ remote, reason, ...before }, 'refused a connection to the peer port');
+      },
+    });
+  }
+
+  /** Listens, then starts to connect. Rejects with the system's error if the port is unavailable. */
+  async open(host = this.#options.self.address): Promise<void> {
+    await this.#server.listen({ host, port: this.#options.self.peerPort });
+    this.#isOpen = true;
+    this.#connect();
+  }
+
+  /**
+   * From now on connections are kept to exactly these (this node itself is left out), and to strangers that connected.
+   */
+  reach(peers: readonly PeerAddress[]): void {
+    this.#wanted = peers;
+    for (const { memberSlot } of peers) this.#strangers.delete(memberSlot);
+    this.#connect();
+  }
+
+  send(to: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame): void {
+    const link = this.#links.get(to)?.link;
+    const totals = this.#options.meter?.of(to);
+    if (!link?.isUp || this.#options.filter.dropsTo(to)) {
+      if (totals && link?.isUp === false) totals.sendFailures += 1;
+      return;
+    }
+    // Its log would grow, and look complete after its next start.
+    if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
+    const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
+    const frame = this.#frameOf(message);
+    if (message.kind !== 'stateDigest' && message.kind !== 'memberCall' && !link.page.admits(message, frame.length))
+      return;
+    if (totals) totals.sentBytes += frame.length;
+    if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential);
+    else link.send(frame, isEssential);
+  }
+
+  #sendLater(to: MemberSlot, frame: Buffer, isEssential: boolean): void {
+    this.#options.filter.delay(to, frame.length, () => this.#links.get(to)?.link.send(frame, isEssential));
+  }
+
+  /** Sends now what would otherwise be sent at the end of the turn. */
+  flush(): void {
+    for (const { link } of this.#links.values()) link.flush();
+  }
+
+  /** A message for several members is passed in several times in a row, and is encoded only once. */
+  #frameOf(message: PeerMessage | DigestFrame | MemberCallFrame): Buffer {
+    if (this.#encoded?.message !== message) this.#encoded = { message, frame: encodeFrame(message) };
+    return this.#encoded.frame;
+  }
+
+  isConnected(member: MemberSlot): boolean {
+    return this.#links.get(member)?.link.isUp ?? false;
+  }
+
+  async close(): Promise<void> {
+    this.#isOpen = false;
+    for (const { link } of this.#links.values()) link.close();
+    await this.#server.close();
+  }
+
+  /** Only a member is believed: the key of a node that was removed long ago must not stop the cluster. */
+  #onHello(hello: Hello): void {
+    const { clusterId, nodeId } = hello;
+    if (supersedes(this.#hello.clusterId, clusterId)) this.#options.onFormer?.(hello);
+    const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
+    if (isMember && supersedes(clusterId, this.#hello.clusterId)) this.#options.onSuperseded(clusterId);
+  }
+
+  /** The address of the hello's sender, or a string with the reason to refuse it. */
+  #recognize({ nodeId, memberSlot, address, peerPort, clusterId }: Hello): MemberAddress | string {
+    const { self } = this.#options;
+    const known = this.#wanted.find((peer) => peer.nodeId === nodeId);
+    if (known !== undefined) return known;
+    if (memberSlot < 1) return `${memberSlot} is no member slot`;
+    if (nodeId === self.nodeId) return `${nodeId} is this node itself`;
+    const holder = [...this.#wanted, self].find((peer) => peer.memberSlot === memberSlot);
+    if (holder !== undefined)
+      return `member slot ${memberSlot} of cluster ${clusterId} is ${holder.nodeId}'s, not ${nodeId}'s`;
+    if (!this.#strangers.has(memberSlot) && this.#strangers.size >= STRANGERS_AT_MOST)
+      return `${nodeId} is no member of cluster ${clusterId} that is known here, and ${STRANGERS_AT_MOST} such are connected`;
+    const stranger = { memberSlot, nodeId, name: `member-${memberSlot}`, address, peerPort, clientPort: peerPort };
+    this.#strangers.set(memberSlot, stranger);
+    this.#connect();
+    return stranger;
+  }
+
+  #connect(): void {
+    if (!this.#isOpen) return;
+    const wanted = new Map<MemberSlot, PeerAddress>();
+    for (const peer of [...this.#strangers.values(), ...this.#wanted])
+      if (peer.memberSlot !== this.#options.self.memberSlot) wanted.set(peer.memberSlot, peer);
+    for (const [member, { peer, link }] of this.#links) {
+      const now = wanted.get(member);
+      if (now?.nodeId === peer.nodeId && now.address === peer.address && now.peerPort === peer.peerPort) continue;
+      link.close();
+      this.#links.delete(member);
+      if (link.isUp) this.#options.onLink(member, false);
+    }
+    for (const [member, peer] of wanted) {
+      if (this.#links.has(member)) continue;
+      const link = this.#linkTo(peer);
+      this.#links.set(member, { peer, link });
+      link.open();
+    }
+  }
+
+  #linkTo(peer: PeerAddress): OutboundLink {
+    const { tls, logger, onLink } = this.#options;
+    const where = { peer: peer.name, address: peer.address, port: peer.peerPort };
+    const isStranger = () => this.#strangers.get(peer.memberSlot)?.nodeId === peer.nodeId;
+    const length = this.#lengths.get(peer.memberSlot) ?? new ToldLength(this.#options.storage);
+    this.#lengths.set(peer.memberSlot, length);
+    return new OutboundLink({
+      peer,
+      hello: this.#hello,
+      length,
+      onHello: (hello) => this.#onHello(hello),
+      flawOf: this.#options.flawOf,
+      tls,
+      onUp: () => onLink(peer.memberSlot, true),
+      onFlaw: (flaw, reason) => this.#options.onFlaw?.(peer.memberSlot, flaw, reason),
+      onUnresolved: (error) => this.#options.onUnresolved?.(peer.memberSlot, error),
+      onDown: (reason) => {
+        logger.warn({ ...where, reason }, 'lost the connection to a peer');
+        onLink(peer.memberSlot, false);
+        if (isStranger()) this.#forget(peer.memberSlot);
+      },
+      onFailure: (reason) => {
+        logger.warn({ ...where, reason }, 'cannot connect to a peer; trying on');
+        if (isStranger()) this.#forget(peer.memberSlot);
+      },
+    });
+  }
+
+  /** A stranger that cannot be answered has to connect again. */
+  #forget(member: MemberSlot): void {
+    this.#strangers.delete(member);
+    setImmediate(() => this.#connect());
+  }
+}

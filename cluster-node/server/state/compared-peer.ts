@@ -1,0 +1,138 @@
+/** How one other node's log compares with this node's, as far as is known. */
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import { changesHashIn } from '../../kv/running-checksum.ts';
+import type { Checksums } from './checksums.ts';
+
+type Own = Pick<Checksums, 'at' | 'lastSlot'>;
+
+/** A peer's checksum at a slot. null: the peer has forgotten it. */
+interface Claim {
+  readonly slot: Slot;
+  readonly checksum: number | null;
+}
+
+export class ComparedPeer {
+  readonly member: MemberSlot;
+  /** It runs a release that sends no reports. */
+  isEarlier = false;
+  /** The lowest slot at which the checksums were seen to differ. This outlasts the connection. */
+  differsAt: Slot | null = null;
+  /** A majority agreed with this node at `differsAt`. */
+  isOutvoted = false;
+  saysItIsOdd = false;
+  /** It has decided another value there than this node has accepted. Once that slot is applied, the checksums tell. */
+  contradictsAt: Slot | null = null;
+  /** The last one since it connected or was silent. */
+  report: LogReport | null = null;
+  /** Set for every message; `tick` turns it into a time, which keeps the clock off that path. */
+  wasHeard = false;
+  heardAtMs: number;
+  toldAtMs = Number.NEGATIVE_INFINITY;
+  isPresent = false;
+  #isCompared = false;
+  #agreedUpTo: Slot = -1;
+  /** A claim about a slot that this node has yet to apply. It is the oldest, so that a node that is behind reaches it. */
+  #ahead: Claim | null = null;
+
+  constructor(member: MemberSlot, nowMs: number) {
+    this.member = member;
+    this.heardAtMs = nowMs;
+  }
+
+  get differs(): boolean {
+    return this.differsAt !== null || this.contradictsAt !== null || this.saysItIsOdd;
+  }
+
+  /** Also true if the two have no slot in common: then they are compared once the one behind has caught up. */
+  get isCompared(): boolean {
+    return this.#isCompared || this.isEarlier;
+  }
+
+  get awaitedSlot(): Slot {
+    return Math.min(this.#ahead?.slot ?? Infinity, this.contradictsAt ?? Infinity);
+  }
+
+  agreesAt(slot: Slot): boolean {
+    return this.#agreedUpTo >= slot && !this.differs;
+  }
+
+  /** Whether its log is confirmed under this leader or a later one. */
+  servesUnder(ballot: Ballot): boolean {
+    return (this.report?.servesUnder ?? -1) >= ballot;
+  }
+
+  onConnected(isEarlier: boolean, nowMs: number): void {
+    this.isEarlier = isEarlier;
+    this.#forgetAgreement();
+    this.isPresent = true;
+    this.heardAtMs = nowMs;
+    // It may have built its state again, and can show that only after it has caught up.
+    if (isEarlier) this.forgetDifference();
+  }
+
+  /** During a silence of an election timeout, the peer may have gone on under another leader. */
+  tick(nowMs: number, electionTimeoutMs: number): void {
+    if (this.wasHeard) this.heardAtMs = nowMs;
+    this.wasHeard = false;
+    this.isPresent = nowMs - this.heardAtMs <= electionTimeoutMs;
+    if (!this.isPresent) this.#forgetAgreement();
+  }
+
+  onReport(report: LogReport, own: Own): void {
+    this.report = report;
+    this.saysItIsOdd = report.isOdd;
+    this.wasHeard = true;
+    if (report.echo !== null) this.#compare(report.echo, own);
+    this.#compare(report, own);
+  }
+
+  onChangesHash(claim: Claim, own: Own): void {
+    if (this.isEarlier) this.#compare(claim, own);
+  }
+
+  /** Returns whether this node has reached a slot that was awaited. */
+  catchUp(own: Own): boolean {
+    if (this.awaitedSlot > own.lastSlot) return false;
+    if (this.contradictsAt !== null && this.contradictsAt <= own.lastSlot) {
+      this.contradictsAt = null;
+      this.#forgetAgreement();
+    }
+    const claim = this.#ahead;
+    if (claim === null || claim.slot > own.lastSlot) return true;
+    this.#ahead = null;
+    this.#compare(claim, own);
+    return true;
+  }
+
+  forgetDifference(): void {
+    this.differsAt = this.contradictsAt = null;
+    this.isOutvoted = this.saysItIsOdd = false;
+  }
+
+  #forgetAgreement(): void {
+    this.#isCompared = false;
+    this.#agreedUpTo = -1;
+    this.#ahead = this.report = null;
+  }
+
+  #compare({ slot, checksum }: Claim, own: Own): void {
+    if (slot > own.lastSlot) {
+      if (slot < (this.#ahead?.slot ?? Infinity)) this.#ahead = { slot, checksum };
+      return;
+    }
+    this.#isCompared = true;
+    const here = own.at(slot);
+    if (here === null || checksum === null) return;
+    if ((this.isEarlier ? changesHashIn(here) : here) !== checksum) {
+      this.differsAt = Math.min(slot, this.differsAt ?? slot);
+      this.#agreedUpTo = -1;
+      return;
+    }
+    // Agreement before the place where they part means nothing, unless the peer no longer has more than that.
+    if (this.differsAt !== null && slot < Math.min(this.differsAt, this.report?.slot ?? this.differsAt)) return;
+    this.differsAt = null;
+    this.isOutvoted = false;
+    this.#agreedUpTo = Math.max(this.#agreedUpTo, slot);
+  }
+}

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import type { Input } from '../../paxos/interface.ts';
+import { LogClosedError } from '../../storage/errors.ts';
+import { fetchState } from './fetch-state.ts';
+
+const configuration = firstConfiguration([
+  { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
+]);
+const fetched = { machine: new KeyValueMachine(), configuration };
+
+async function outcomeOf(installSnapshot: () => Promise<void>): Promise<Input[]> {
+  const told: Input[] = [];
+  const around = {
+    snapshots: { fetch: async () => fetched },
+    storage: { installSnapshot },
+    state: { prepare: () => undefined, machine: new KeyValueMachine() },
+    alarms: { raise: () => undefined },
+    submit: (input: Input) => told.push(input),
+  };
+  await fetchState({ from: 2, minSlot: 1 }, around);
+  return told;
+}
+
+test('the core hears of a state once the log says that it is on disk', async () => {
+  expect(await outcomeOf(async () => undefined)).toEqual([
+    { kind: 'snapshotInstalled', slot: 0, configuration, restFrom: 2 },
+  ]);
+});
+
+test('a node that stops meanwhile stops cleanly, and any other failure ends it', async () => {
+  expect(await outcomeOf(() => Promise.reject(new LogClosedError()))).toEqual([]);
+  await expect(outcomeOf(() => Promise.reject(new Error('a bug')))).rejects.toThrow('a bug');
+});

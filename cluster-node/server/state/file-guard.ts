@@ -1,0 +1,155 @@
+/**
+ * Keeps a node's state durable when something else deletes or replaces its files. Everything that the files held is in
+ * memory too, so the node stops acknowledging, writes them again, and goes on. If a segment or the snapshot is among
+ * them, that takes a snapshot and a new log.
+ */
+import { relative } from 'node:path';
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { LostFile } from '../../storage/file-watch.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { InstalledState, Snapshots } from './snapshots.ts';
+import { isDenied, systemErrorOf, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
+
+const LOOK_EVERY_MS = 1000;
+/** Long enough for a console or a scraper to see it. */
+const NOTICE_MS = 60_000;
+const NAMED_AT_MOST = 3;
+
+export interface FileGuardParts {
+  readonly dataDir: string;
+  readonly storage: Pick<Storage, 'files' | 'beginAnew' | 'dropOldLog'>;
+  readonly snapshots: Pick<Snapshots, 'newestFile' | 'takeNow'>;
+  readonly alarms: Pick<Alarms, 'raise' | 'raiseFor' | 'clear'>;
+  readonly state: () => InstalledState;
+  /** What the acceptor holds above this slot; null while some of that must still be repaired from the peers. */
+  readonly acceptedAbove: (slot: Slot) => readonly Entry[] | null;
+  /** The log's records up to this sequence number are on disk, in files that exist. */
+  readonly onDurable: (upTo: number) => void;
+}
+
+interface Loss {
+  readonly sinceMs: number;
+  readonly what: string;
+  /** False while only small files are lost. */
+  readonly isOfState: boolean;
+}
+
+export class FileGuard {
+  readonly #parts: FileGuardParts;
+  /** null: nothing is known to be lost. */
+  #loss: Loss | null = null;
+  /** Where the new log begins. It is kept when the snapshot fails, or each attempt would take another segment. */
+  #newSegment: number | null = null;
+  #writtenUpTo = 0;
+  #looking: Promise<boolean> | null = null;
+  #lookedAtMs = 0;
+
+  constructor(parts: FileGuardParts) {
+    this.#parts = parts;
+  }
+
+  /** The log has written these records. That counts only while no file is lost. */
+  onWritten(upTo: number): void {
+    this.#writtenUpTo = upTo;
+    if (this.#loss === null) this.#note(this.#parts.storage.files.missed());
+    if (this.#loss === null) this.#parts.onDurable(upTo);
+  }
+
+  /** How long acknowledgements have been held back; 0 if they are not. */
+  heldForMs(nowMs: number): number {
+    return this.#loss === null ? 0 : nowMs - this.#loss.sinceMs;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    if (nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
+    this.#lookedAtMs = nowMs;
+    void this.look();
+  }
+
+  /** Looks at the files and tries once to mend what is lost. Resolves with whether log or snapshot was. Never rejects. */
+  look(): Promise<boolean> {
+    this.#looking ??= this.#look().finally(() => {
+      this.#looking = null;
+    });
+    return this.#looking;
+  }
+
+  /** The same, for a caller who must know about this moment: a look under way may have passed the file already. */
+  async lookAgain(): Promise<boolean> {
+    return (await this.#looking) === true || this.look();
+  }
+
+  async #look(): Promise<boolean> {
+    const { alarms, onDurable } = this.#parts;
+    // A disk that cannot even be asked fails the log's next write.
+    if (this.#loss === null) this.#note(await this.#lost().catch(() => []));
+    if (this.#loss === null) return false;
+    try {
+      await this.#rewrite();
+    } catch (error) {
+      const systemError = systemErrorOf(error);
+      if (systemError && isDenied(systemError)) {
+        const text = `it has no permission for its data (${systemErrorInWords(systemError)}). Give it back (chown, chmod), and do not restart it`;
+        alarms.raise({ kind: 'filesLost', text, systemError });
+      } else this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
+      return this.#loss.isOfState;
+    }
+    const { what, isOfState } = this.#loss;
+    this.#loss = null;
+    alarms.clear({ kind: 'filesLost', text: 'the state is durable again' });
+    const text = `${what}. The node has written ${isOfState ? 'its state' : 'them'} again and lost nothing. Keep jobs that tidy up or rotate logs out of this folder`;
+    alarms.raiseFor({ kind: 'filesRewritten', text }, { ms: NOTICE_MS, overText: 'no further file was lost' });
+    onDurable(this.#writtenUpTo);
+    return isOfState;
+  }
+
+  /** Some losses show only once, so one of the state is kept until it is mended. */
+  #note(lost: readonly LostFile[]): void {
+    if (lost.length === 0 || this.#loss?.isOfState) return;
+    const { dataDir, storage } = this.#parts;
+    const isOfState = lost.some(({ path }) => !storage.files.isSmall(path));
+    this.#loss = { sinceMs: this.#loss?.sinceMs ?? performance.now(), what: lossText(dataDir, lost), isOfState };
+    this.#alarm(`it is writing ${isOfState ? 'its state' : 'them'} again`);
+  }
+
+  async #rewrite(): Promise<void> {
+    await this.#parts.storage.files.rewriteSmallFiles();
+    if (this.#loss?.isOfState) await this.#rewriteState();
+    const lost = await this.#lost();
+    this.#note(lost);
+    if (lost.length > 0) throw new Error('files were lost again meanwhile');
+  }
+
+  async #rewriteState(): Promise<void> {
+    const { storage, snapshots, state, acceptedAbove } = this.#parts;
+    let start = { slot: 0, segment: 0 };
+    // The new log must hold everything above the snapshot, so both begin in one turn.
+    await snapshots.takeNow(state, (slot) => {
+      const entries = acceptedAbove(slot);
+      if (entries === null) throw new Error('damaged entries must first be repaired from the peers');
+      this.#newSegment ??= storage.beginAnew(entries);
+      start = { slot, segment: this.#newSegment };
+    });
+    await storage.dropOldLog(start);
+    this.#newSegment = null;
+  }
+
+  #lost(): Promise<LostFile[]> {
+    const { storage, snapshots } = this.#parts;
+    return storage.files.lost(() => snapshots.newestFile);
+  }
+
+  #alarm(doing: string): void {
+    const text = `${this.#loss?.what}: this node votes for nothing, and ${doing}`;
+    this.#parts.alarms.raise({ kind: 'filesLost', text });
+  }
+}
+
+function lossText(dataDir: string, lost: readonly LostFile[]): string {
+  const named = lost.slice(0, NAMED_AT_MOST).map(({ path, how }) => `${relative(dataDir, path)} ${how}`);
+  const more = lost.length > NAMED_AT_MOST ? [`${lost.length - NAMED_AT_MOST} more`] : [];
+  return `files of the data in ${dataDir} were lost (${[...named, ...more].join(', ')})`;
+}

@@ -1,0 +1,50 @@
+/** Checks what the start has put off, once the node serves: the sealed segments, and the SHA-256 of its snapshot. */
+import type { Logger } from 'pino';
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import { DataDamagedError, isMissing, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';
+import type { SnapshotStore } from '../../storage/snapshot-store.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { EventLog } from '../events/event-log.ts';
+import type { Snapshots } from './snapshots.ts';
+
+export interface LateCheckParts {
+  readonly storage: Pick<Storage, 'sealed' | 'trimBelow'>;
+  readonly store: Pick<SnapshotStore, 'checkAgain'>;
+  readonly snapshots: Pick<Snapshots, 'renew'>;
+  readonly eventLog: Pick<EventLog, 'onDamages'>;
+  readonly logger: Pick<Logger, 'error'>;
+  /** Awaited before each attempt to read the snapshot. */
+  readonly pause: () => Promise<void>;
+  readonly onStateDiverged: (reason: string, trustedUpTo: Slot) => void;
+}
+
+/** `snapshotSlot`: the snapshot that the state was built from. Throws LogClosedError, or the system's error. */
+export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Promise<void> {
+  const { storage, snapshots, eventLog, logger } = parts;
+  const snapshot = await checkSnapshot(snapshotSlot, parts);
+  if (snapshot instanceof SnapshotDigestError) return parts.onStateDiverged(snapshot.message, snapshotSlot - 1);
+  await storage.sealed.run();
+  const { damages } = storage.sealed;
+  eventLog.onDamages(damages, false);
+  if (snapshot instanceof DataDamagedError) {
+    logger.error({ err: snapshot }, 'the newest snapshot is damaged; writing another');
+    snapshots.renew();
+  } else if (damages.length > 0) {
+    // These segments can no longer stand in for the snapshot, so a second snapshot takes their place.
+    snapshots.renew();
+    if (snapshot !== null) await storage.trimBelow(snapshotSlot, 0);
+  }
+}
+
+/** null: later snapshots have replaced it. */
+async function checkSnapshot(slot: Slot, { store, pause }: LateCheckParts) {
+  for (;;) {
+    await pause();
+    try {
+      return await store.checkAgain(slot);
+    } catch (error) {
+      if (isMissing(error)) return null;
+      if (!isOutOfDescriptors(error)) throw error;
+    }
+  }
+}

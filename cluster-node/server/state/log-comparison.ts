@@ -1,0 +1,266 @@
+/**
+ * Compares the running checksum of the chosen log with that of every other node: when they connect, after a silence,
+ * under each new leader, and twice a second. Paxos gives all nodes the same log unless a disk forgets what it has
+ * confirmed. Then two values can be chosen for one slot, and only this comparison shows it.
+ *
+ * Two nodes that differ take nothing from each other. The one that a majority agrees with goes on, and the other is odd.
+ * Until that is known, neither takes part. This file has no clock and does no I/O, so the simulator runs it too.
+ */
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../../shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  majorityOf,
+  quorumSizesOf,
+  votersOf,
+} from '../../shared/contract/cluster/configuration.ts';
+import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import type { Checksums } from './checksums.ts';
+import { ComparedPeer } from './compared-peer.ts';
+
+/**
+ * - `agreed`: enough nodes have the log that this one had when it started or last got a new leader.
+ * - `unconfirmed`: they have not said so yet.
+ * - `inDoubt`: another node differs, and no majority has taken a side yet. `split`: that has lasted.
+ * - `odd`: this node differs from a majority.
+ */
+export type Standing = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd';
+
+const REPORT_MS = 500;
+/** The other nodes take a side within a round trip, if they are there. */
+const DOUBT_MS = 3000;
+const FORGET_STRANGER_MS = 60_000;
+
+export interface ComparisonParts {
+  readonly self: MemberSlot;
+  readonly checksums: Pick<Checksums, 'at' | 'lastSlot'>;
+  readonly configuration: () => Configuration;
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+  /** The slot at which an earlier run found this node odd, or null. */
+  readonly oddAt: Slot | null;
+  readonly send: (to: MemberSlot, report: LogReport) => void;
+  /** `standing` or `differences` has changed. */
+  readonly onChange: () => void;
+}
+
+export interface Difference {
+  readonly member: MemberSlot;
+  /** The logs part at this slot or before it. null: no checksums were seen to differ. */
+  readonly slot: Slot | null;
+  /** It is the member that differs from the majority. */
+  readonly isOdd: boolean;
+}
+
+export class LogComparison {
+  standing: Standing;
+  differences: readonly Difference[] = [];
+  /** This node is odd until a majority agrees with it at this slot. */
+  oddAt: Slot | null;
+  /** Its checksum differs from another node's and it has no majority on its side, so it neither votes nor learns. */
+  isApart: boolean;
+  readonly #parts: ComparisonParts;
+  readonly #peers = new Map<MemberSlot, ComparedPeer>();
+  #ballot: Ballot = 0;
+  /** The slot that others must confirm; null: they have. */
+  #unconfirmed: Slot | null;
+  /** The lowest slot that a peer has reported and this node has yet to apply. */
+  #awaited: Slot = Number.POSITIVE_INFINITY;
+  #doubtSinceMs: number | null = null;
+  #nowMs = 0;
+  #dueAtMs = 0;
+
+  constructor(parts: ComparisonParts) {
+    this.#parts = parts;
+    this.oddAt = parts.oddAt;
+    this.isApart = parts.oddAt !== null;
+    this.#unconfirmed = parts.checksums.lastSlot;
+    this.standing = parts.oddAt === null ? 'unconfirmed' : 'odd';
+  }
+
+  differsFrom(member: MemberSlot): boolean {
+    return this.#peers.get(member)?.differs ?? false;
+  }
+
+  agreesAt(member: MemberSlot, slot: Slot): boolean {
+    return this.#peers.get(member)?.agreesAt(slot) ?? false;
+  }
+
+  isCompared(member: MemberSlot): boolean {
+    return this.#peers.get(member)?.isCompared ?? false;
+  }
+
+  /** A connection in either direction was made. A node of an earlier release sends no reports. */
+  onConnected(member: MemberSlot, { isEarlier }: { readonly isEarlier: boolean }): void {
+    const peer = this.#peers.get(member) ?? new ComparedPeer(member, this.#nowMs);
+    this.#peers.set(member, peer);
+    peer.onConnected(isEarlier, this.#nowMs);
+    this.#judge();
+    this.#report(peer, true);
+  }
+
+  /** A message that takes long to arrive is no silence. Otherwise it would be refused each time that it is sent. */
+  onArriving(from: MemberSlot): void {
+    const peer = this.#peers.get(from);
+    if (peer !== undefined) peer.wasHeard = true;
+  }
+
+  /** Whether the core may have this message. Entries and read slots are taken only from a node that was compared. */
+  admits(from: MemberSlot, message: PeerMessage): boolean {
+    const peer = this.#peers.get(from);
+    if (peer === undefined) return false;
+    peer.wasHeard = true;
+    if (peer.differs || this.isApart) return false;
+    if (message.kind === 'catchUpEntries') return peer.isCompared && this.#isOnLeadersSide(peer);
+    // A slot of another log says nothing about this one. The origin repeats the read.
+    if (message.kind === 'readIndexReply') return peer.isCompared || message.readSlot === null;
+    return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
+  }
+
+  /** A peer may agree with all that this node has, and go on differently than the leader does. */
+  #isOnLeadersSide(peer: ComparedPeer): boolean {
+    const ballot = this.#ballot;
+    return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
+  }
+
+  onReport(from: MemberSlot, report: LogReport): void {
+    const peer = this.#peers.get(from);
+    if (peer === undefined) return;
+    peer.onReport(report, this.#parts.checksums);
+    if (report.outvotes && peer.differsAt !== null) this.oddAt ??= peer.differsAt;
+    this.#judge();
+    if (report.asks) this.#report(peer, false);
+  }
+
+  /** All that a node of an earlier release tells: the hash of the keys' changes, at every 1,024th slot. */
+  onChangesHash(from: MemberSlot, slot: Slot, hash: number): void {
+    this.#peers.get(from)?.onChangesHash({ slot, checksum: hash }, this.#parts.checksums);
+    this.#judge();
+  }
+
+  /** The core has refused to learn a slot from this peer. This node goes on without it, if the others let it. */
+  onContradicted(from: MemberSlot, slot: Slot): void {
+    const peer = this.#peers.get(from);
+    if (peer !== undefined && slot > this.#parts.checksums.lastSlot) peer.contradictsAt = slot;
+    this.#judge();
+  }
+
+  /** Call this after each slot. */
+  onApplied(slot: Slot): void {
+    if (slot < this.#awaited) return;
+    const reached = [...this.#peers.values()].filter((peer) => peer.catchUp(this.#parts.checksums));
+    this.#judge();
+    for (const peer of reached) this.#report(peer, !peer.isCompared);
+  }
+
+  /** A new leader may have been elected without the writes that this node has. */
+  follow(ballot: Ballot): void {
+    if (ballot === this.#ballot) return;
+    this.#ballot = ballot;
+    this.confirmAgain();
+  }
+
+  /** The node is `unconfirmed` until others agree with all that it has applied by now. */
+  confirmAgain(): void {
+    this.#unconfirmed = this.#parts.checksums.lastSlot;
+    this.#judge();
+    if (this.#unconfirmed !== null) for (const peer of this.#peers.values()) this.#report(peer, true);
+  }
+
+  /** Call this first, and then often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    const { heartbeatMs, electionTimeoutMs, configuration } = this.#parts;
+    if (nowMs < this.#dueAtMs) return;
+    // If this node itself stood still, the others were not silent. An idle one ticks every second heartbeat.
+    const wasStalled = nowMs - this.#dueAtMs > 2 * heartbeatMs;
+    this.#dueAtMs = nowMs + heartbeatMs;
+    this.#nowMs = nowMs;
+    for (const [member, peer] of this.#peers) {
+      peer.wasHeard ||= wasStalled && peer.isPresent;
+      peer.tick(nowMs, electionTimeoutMs);
+      const isGone = nowMs - peer.heardAtMs > FORGET_STRANGER_MS;
+      if (isGone && !configuration().members.some(({ memberSlot }) => memberSlot === member)) peer.forgetDifference();
+    }
+    // Time alone changes nothing for a node that agrees with all.
+    if (this.standing !== 'agreed' || this.differences.length > 0) this.#judge();
+    const isWaiting = this.standing === 'unconfirmed' || this.standing === 'inDoubt';
+    // So a report comes first after any silence for which the peer compares again.
+    const everyMs = Math.min(REPORT_MS, electionTimeoutMs);
+    for (const peer of this.#peers.values()) {
+      const asks = peer.isPresent && (isWaiting || !peer.isCompared);
+      if (nowMs - peer.toldAtMs >= (asks ? heartbeatMs : everyMs)) this.#report(peer, asks);
+    }
+  }
+
+  #report(peer: ComparedPeer, asks: boolean): void {
+    peer.toldAtMs = this.#nowMs;
+    if (peer.isEarlier) return;
+    const { checksums, send } = this.#parts;
+    const slot = checksums.lastSlot;
+    const theirs = peer.report?.slot ?? Number.POSITIVE_INFINITY;
+    send(peer.member, {
+      slot,
+      checksum: checksums.at(slot) as number,
+      echo: theirs > slot ? null : { slot: theirs, checksum: checksums.at(theirs) },
+      asks,
+      servesUnder: this.standing === 'agreed' ? this.#ballot : null,
+      isOdd: this.oddAt !== null,
+      outvotes: peer.isOutvoted && this.oddAt === null,
+    });
+  }
+
+  #judge(): void {
+    const peers = [...this.#peers.values()];
+    this.#awaited = Math.min(...peers.map((peer) => peer.awaitedSlot));
+    if (this.oddAt !== null && this.#hasMajorityAt(this.oddAt)) this.oddAt = null;
+    for (const peer of peers) if (peer.differsAt !== null) peer.isOutvoted ||= this.#hasMajorityAt(peer.differsAt);
+    if (this.#unconfirmed !== null && this.#isConfirmedAt(this.#unconfirmed)) this.#unconfirmed = null;
+    const differences = peers
+      .filter((peer) => peer.differs)
+      .map(({ member, differsAt, isOutvoted, saysItIsOdd }) => ({
+        member,
+        slot: differsAt,
+        isOdd: isOutvoted || saysItIsOdd,
+      }));
+    this.isApart = this.oddAt !== null || differences.some(({ slot, isOdd }) => slot !== null && !isOdd);
+    this.#doubtSinceMs = differences.every(({ isOdd }) => isOdd) ? null : (this.#doubtSinceMs ?? this.#nowMs);
+    const standing = this.#standingNow();
+    if (standing === this.standing && JSON.stringify(differences) === JSON.stringify(this.differences)) return;
+    this.standing = standing;
+    this.differences = differences;
+    this.#parts.onChange();
+    for (const peer of peers) this.#report(peer, standing === 'inDoubt');
+  }
+
+  #standingNow(): Standing {
+    if (this.oddAt !== null) return 'odd';
+    if (this.#doubtSinceMs !== null) return this.#nowMs - this.#doubtSinceMs < DOUBT_MS ? 'inDoubt' : 'split';
+    return this.#unconfirmed === null ? 'agreed' : 'unconfirmed';
+  }
+
+  #hasMajorityAt(slot: Slot): boolean {
+    const voters = votersOf(this.#parts.configuration());
+    return this.#count(voters, (peer) => peer.agreesAt(slot)) >= majorityOf(voters.length);
+  }
+
+  /** Whoever can serve without this comparison must be able to serve with it, so this asks for no more than a write does. */
+  #isConfirmedAt(slot: Slot): boolean {
+    if (slot === 0) return true;
+    const configuration = this.#parts.configuration();
+    const voters = votersOf(configuration);
+    const needed = Math.min(majorityOf(voters.length), quorumSizesOf(configuration).phase2);
+    if (this.#count(voters, (peer) => peer.agreesAt(slot)) >= needed) return true;
+    // A node that reaches few others takes the word of one that is confirmed, or that cannot be asked.
+    return [...this.#peers.values()].some((peer) =>
+      peer.isEarlier ? peer.isPresent && !peer.differs : peer.agreesAt(slot) && peer.servesUnder(this.#ballot),
+    );
+  }
+
+  /** This node counts too, if it votes. */
+  #count(voters: readonly MemberSlot[], agrees: (peer: ComparedPeer) => boolean): number {
+    return voters.filter((member) => {
+      const peer = this.#peers.get(member);
+      return member === this.#parts.self || (peer !== undefined && agrees(peer));
+    }).length;
+  }
+}

@@ -1,0 +1,55 @@
+/** Trims the log below a snapshot, but keeps a bounded part of what the backups' store does not have yet. */
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
+import { productSizes } from '../../storage/sizes.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { retainedSlots } from './retained-slots.ts';
+
+type Log = Pick<Storage, 'firstSlot' | 'baseSlot' | 'bytesBetween' | 'trimBelow'>;
+
+export class LogTrimmer {
+  readonly #log: Log;
+  readonly #rule: SnapshotRule | null | undefined;
+  #snapshotSlot: Slot;
+  #wish: { readonly fromSlot: Slot; readonly mostBytes: number } | null = null;
+
+  constructor(log: Log, rule?: SnapshotRule | null) {
+    this.#log = log;
+    this.#rule = rule;
+    this.#snapshotSlot = log.baseSlot;
+  }
+
+  /** About how much of the log a snapshot covers. */
+  get keptBytes(): number {
+    return this.#log.bytesBetween(this.#log.firstSlot, this.#snapshotSlot);
+  }
+
+  /** A durable snapshot covers everything up to this slot. */
+  trim(snapshotSlot: Slot): void {
+    this.#snapshotSlot = snapshotSlot;
+    // This fails only when the log is closed (LogClosedError); a disk failure ends the process anyway.
+    void this.#log.trimBelow(snapshotSlot, snapshotSlot + 1 - this.#keptFrom()).catch(() => undefined);
+  }
+
+  /** `mostBytes` counts below the snapshot. What is no longer needed goes at once, since the next snapshot may be far. */
+  keep(wish: { readonly fromSlot: Slot; readonly mostBytes: number } | null): void {
+    this.#wish = wish;
+    const log = this.#log;
+    if (this.#snapshotSlot < log.firstSlot) return;
+    const freedBytes = log.bytesBetween(log.firstSlot, Math.min(this.#keptFrom(), this.#snapshotSlot));
+    if (freedBytes > productSizes.segmentBytes) this.trim(this.#snapshotSlot);
+  }
+
+  #keptFrom(): Slot {
+    const [log, snapshotSlot] = [this.#log, this.#snapshotSlot];
+    const forPeers = snapshotSlot + 1 - retainedSlots(log, snapshotSlot, this.#rule);
+    if (this.#wish === null) return forPeers;
+    let [low, high] = [Math.max(this.#wish.fromSlot, log.firstSlot), forPeers];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (log.bytesBetween(middle, snapshotSlot) > this.#wish.mostBytes) low = middle + 1;
+      else high = middle;
+    }
+    return high;
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Writes a snapshot when the writes pause after a burst, so that no start has to execute that burst again. All nodes see
+ * the same pause, so they stand at the same slot and compare these snapshots like the others.
+ */
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { logCostBytes } from './snapshot-offers.ts';
+import type { Snapshots } from './snapshots.ts';
+import type { StateKeeper } from './state-keeper.ts';
+
+const PAUSE_MS = 500;
+/** What the log since the newest snapshot must cost, in bytes of a snapshot. */
+const WORTH = { bytes: 16 * 1024 * 1024, ofSnapshot: 1 / 4 };
+
+export class PauseSnapshots {
+  readonly #log: Pick<Storage, 'bytesBetween'>;
+  #slot: Slot | null = null;
+  #dueAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(log: Pick<Storage, 'bytesBetween'>) {
+    this.#log = log;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(state: StateKeeper, snapshots: Snapshots, nowMs: number): void {
+    const { isSettled, appliedUpTo } = state.machine;
+    if (isSettled && snapshots.isAtRest && this.isDue(appliedUpTo, snapshots.newest, nowMs)) state.takeSnapshot();
+  }
+
+  /** True once in a pause at most. */
+  isDue(slot: Slot, newest: { readonly slot: Slot; readonly fileBytes: number } | null, nowMs: number): boolean {
+    // The time after a start is no pause.
+    if (slot !== (this.#slot ?? slot)) this.#dueAtMs = nowMs + PAUSE_MS;
+    this.#slot = slot;
+    if (nowMs < this.#dueAtMs) return false;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    const { slot: covered = 0, fileBytes = 0 } = newest ?? {};
+    const cost = logCostBytes(slot - covered, this.#log.bytesBetween(covered + 1, slot));
+    return cost >= Math.max(WORTH.bytes, fileBytes * WORTH.ofSnapshot);
+  }
+}

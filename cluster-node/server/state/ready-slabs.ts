@@ -1,0 +1,40 @@
+/**
+ * Half of the time for building a large state goes to the kernel, which supplies memory page by page. So other threads
+ * touch the pages of the next slabs, while the event loop fills the present one.
+ */
+import { open } from 'node:fs/promises';
+import { readySlabs } from '../../kv/slabs.ts';
+import { MAPPED_BYTES } from '../../storage/sizes.ts';
+
+const SLABS_AHEAD = 2;
+
+export async function withSlabsReady<T>(build: () => Promise<T>): Promise<T> {
+  const ready: Buffer[] = [];
+  let taken = 0;
+  let ahead = 0;
+  const take = () => {
+    const slab = ready.pop();
+    if (slab !== undefined) ahead -= 1;
+    // Those left over were touched in vain, which a small state would feel. After a failure, slabs come the usual way.
+    for (; ahead < Math.min(taken, SLABS_AHEAD); ahead++)
+      touchedSlab().then(
+        (touched) => ready.push(touched),
+        () => undefined,
+      );
+    taken += 1;
+    return slab;
+  };
+  readySlabs.take = take;
+  try {
+    return await build();
+  } finally {
+    if (readySlabs.take === take) readySlabs.take = null;
+  }
+}
+
+async function touchedSlab(): Promise<Buffer> {
+  const slab = Buffer.allocUnsafeSlow(MAPPED_BYTES);
+  const zeros = await open('/dev/zero', 'r');
+  await zeros.read(slab, 0, slab.length).finally(() => zeros.close());
+  return slab;
+}

@@ -1,0 +1,193 @@
+/** What the simulation of forgetting disks does not play: earlier releases, snapshots and learners. */
+import { describe, expect, it } from 'vitest';
+import { type Configuration, firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import { runningChecksum } from '../../kv/running-checksum.ts';
+import type { DigestFrame } from '../peer/codec.ts';
+import { Alarms } from '../events/alarms.ts';
+import { Membership } from '../members/membership.ts';
+import { Checksums } from './checksums.ts';
+import { ReplicaCheck } from './replica-check.ts';
+import { StateAudit } from './state-audit.ts';
+
+const checksumAt = (slot: number) => runningChecksum(slot, 0);
+const hex = (hash: number) => hash.toString(16).padStart(8, '0');
+const REQUEST = { kind: 'catchUpRequest', fromSlot: 1 } as const;
+
+function configurationOf(voters: number, learners = 0): Configuration {
+  const members = Array.from({ length: voters + learners }, (_, at) => ({
+    memberSlot: at + 1,
+    nodeId: `n-test000${at + 1}`,
+    name: `node-${at + 1}`,
+    address: '127.0.0.1',
+    peerPort: 1,
+    clientPort: 2,
+  }));
+  const first = firstConfiguration(members);
+  return { ...first, members: first.members.map((one, at) => ({ ...one, role: at < voters ? 'voter' : 'learner' })) };
+}
+
+/** Member 1, which has applied this many slots and is connected with all others. */
+function nodeAt(
+  slot: number,
+  {
+    configuration = configurationOf(3),
+    isEarlier = false,
+    oddAt = null as number | null,
+    differing = new Map<number, number>(),
+  } = {},
+) {
+  const checksums = new Checksums(2048);
+  for (let at = 0; at <= slot; at++) checksums.note(at, checksumAt(at));
+  const alarms = new Alarms({ record: () => undefined });
+  const seen = { digests: [] as DigestFrame[], rebuilds: 0, oddAt, differing };
+  const check = new ReplicaCheck({
+    self: 1,
+    heartbeatMs: 50,
+    electionTimeoutMs: 300,
+    oddAt,
+    differing,
+    checksums,
+    alarms,
+    audit: new StateAudit(1),
+    membership: new Membership(configuration, { named: [], contacts: [] }),
+    logNotes: {
+      saveOddAt: (at) => (seen.oddAt = at),
+      saveDiffering: (now) => (seen.differing = new Map(now)),
+      saveChecksums: () => undefined,
+    },
+    links: () => ({ sendCall: () => undefined, sendDigest: (to, frame) => to === 2 && seen.digests.push(frame) }),
+    onChange: () => undefined,
+    onDiverged: () => (seen.rebuilds += 1),
+  });
+  check.open(0);
+  for (const { memberSlot } of configuration.members.slice(1)) check.onConnected(memberSlot, { isEarlier });
+  const hear = (from: number, at: number, more: Partial<LogReport> = {}) => {
+    const rest = { echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
+    check.onReport(from, { slot: at, checksum: checksumAt(at), ...rest, ...more });
+  };
+  const digest = (from: number, of: DigestFrame['of'], at: number, text: string) =>
+    check.onDigest(from, { kind: 'stateDigest', of, slot: at, digest: text });
+  return { check, logs: check.logs, seen, hear, digest, alarms: () => alarms.list().map(({ kind }) => kind) };
+}
+
+describe('beside nodes of earlier releases', () => {
+  it('serves without their word, and tells them the hash that they compare', () => {
+    const { check, logs, seen } = nodeAt(2047, { isEarlier: true });
+    check.onApplied(2048, checksumAt(2048));
+    expect(logs.standing).toBe('agreed');
+    expect(seen.digests.map(({ slot, digest }) => [slot, digest])).toEqual([1024, 2048].map((at) => [at, hex(at)]));
+  });
+
+  it('leaves out one whose hash differs, until it has started again', () => {
+    const { check, logs, digest, alarms } = nodeAt(1030, { isEarlier: true });
+    digest(2, 'changes', 1024, hex(1024));
+    digest(3, 'changes', 1024, hex(7));
+    expect([logs.standing, alarms(), logs.admits(3, REQUEST)]).toEqual(['agreed', ['peerLogDiffers'], false]);
+    check.onConnected(3, { isEarlier: true });
+    expect([alarms(), logs.admits(3, REQUEST)]).toEqual([[], true]);
+  });
+
+  it('keeps its data if its hash differs from theirs', () => {
+    const { check, logs, digest, seen, alarms } = nodeAt(1030, { isEarlier: true });
+    check.onSnapshot({ slot: 1024, sha256: 'aa' });
+    for (const member of [2, 3]) digest(member, 'changes', 1024, hex(7));
+    for (const member of [2, 3]) digest(member, 'content', 1024, 'bb');
+    logs.tick(3000);
+    expect([alarms(), seen.rebuilds]).toEqual([['logsSplit'], 0]);
+  });
+});
+
+describe('a snapshot that differs from the majority’s, at any slot', () => {
+  const differing = () => {
+    const node = nodeAt(26);
+    node.check.onSnapshot({ slot: 26, sha256: 'aa' });
+    for (const member of [2, 3]) node.digest(member, 'content', 26, 'bb');
+    return node;
+  };
+
+  it('is built again once the log is known to agree', () => {
+    const { hear, seen } = differing();
+    expect(seen.rebuilds).toBe(0);
+    hear(2, 26);
+    expect(seen.rebuilds).toBe(1);
+  });
+
+  it('is kept if the log differs too', () => {
+    const { hear, seen, alarms } = differing();
+    hear(2, 26, { checksum: 1, outvotes: true });
+    expect([seen.rebuilds, seen.oddAt, alarms()]).toEqual([0, 26, ['logDiffers']]);
+  });
+});
+
+it('compares a peer that is too far ahead once it has caught up, and serves only then', () => {
+  for (const [checksum, standing] of [
+    [checksumAt(7), 'agreed'],
+    [1, 'inDoubt'],
+  ] as const) {
+    const { check, logs, hear } = nodeAt(5);
+    hear(2, 7, { checksum, echo: { slot: 5, checksum: null } });
+    check.onApplied(6, checksumAt(6));
+    expect([logs.isCompared(2), logs.standing]).toEqual([true, 'unconfirmed']);
+    check.onApplied(7, checksumAt(7));
+    expect(logs.standing).toBe(standing);
+  }
+});
+
+it('has a state from a peer’s snapshot confirmed, and takes the skipped slots for no difference', () => {
+  const { check, logs, hear } = nodeAt(5);
+  hear(2, 9, { echo: { slot: 5, checksum: checksumAt(5) } });
+  check.onInstalled(20, checksumAt(20));
+  expect(logs.standing).toBe('unconfirmed');
+  hear(2, 20);
+  expect(logs.standing).toBe('agreed');
+});
+
+it('takes no entries from a peer that was silent until it is compared again, unless it stood still itself', () => {
+  const { logs, hear } = nodeAt(5);
+  const entries = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo: 9, snapshotSlot: 0 } as const;
+  expect(logs.admits(2, entries)).toBe(false);
+  hear(2, 5);
+  for (const nowMs of [50, 1000]) logs.tick(nowMs);
+  expect(logs.admits(2, entries)).toBe(true);
+  for (let nowMs = 1010; nowMs < 1500; nowMs += 10) logs.tick(nowMs);
+  expect(logs.admits(2, entries)).toBe(false);
+});
+
+it('counts no learner for a majority', () => {
+  const { logs, hear } = nodeAt(5, { configuration: configurationOf(3, 1) });
+  hear(2, 5, { checksum: 1 });
+  hear(4, 5);
+  expect(logs.standing).toBe('inDoubt');
+  hear(3, 5);
+  expect(logs.standing).toBe('agreed');
+});
+
+it('serves with only one of four peers in reach, if that one is confirmed under its leader', () => {
+  const { logs, hear } = nodeAt(5, { configuration: configurationOf(5) });
+  logs.follow(2050);
+  hear(2, 5, { servesUnder: 1026 });
+  expect(logs.standing).toBe('unconfirmed');
+  hear(2, 5, { servesUnder: 2050 });
+  expect(logs.standing).toBe('agreed');
+});
+
+it('stays odd until a majority agrees at the slot where it differed', () => {
+  const { hear, seen, alarms } = nodeAt(9, { oddAt: 8 });
+  hear(2, 7);
+  expect(alarms()).toEqual(['logDiffers']);
+  hear(2, 8);
+  expect([alarms(), seen.oddAt]).toEqual([[], null]);
+});
+
+it('notes a member whose log differs, also across a restart, until it agrees at that slot', () => {
+  const first = nodeAt(9);
+  first.hear(2, 8, { checksum: 1 });
+  expect([...first.seen.differing]).toEqual([[2, 8]]);
+  const { hear, seen } = nodeAt(9, { differing: first.seen.differing });
+  hear(3, 9);
+  hear(2, 7);
+  expect([...seen.differing]).toEqual([[2, 8]]);
+  hear(2, 9);
+  expect([...seen.differing]).toEqual([]);
+});

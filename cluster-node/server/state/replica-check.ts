@@ -1,0 +1,191 @@
+/**
+ * Finds out whether this node is a true replica, and acts on the answer. A node whose log differs from the majority's
+ * stands apart and keeps its data, which may be the only copy of acknowledged writes. A node with the same log and another
+ * state builds its state again.
+ */
+import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { LogReport } from '../../shared/contract/cluster/log-report.ts';
+import { changesHashIn } from '../../kv/running-checksum.ts';
+import { AGREED_SLOT_INTERVAL } from '../../kv/snapshot-schedule.ts';
+import type { DigestFrame } from '../peer/codec.ts';
+import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { Membership } from '../members/membership.ts';
+import type { Checksums } from './checksums.ts';
+import { alarmAbout, ownAlarm } from './log-alarms.ts';
+import { type ComparisonParts, LogComparison } from './log-comparison.ts';
+import type { LogNotes } from './log-notes.ts';
+import { type AuditFinding, findingText, type StateAudit, type StateDigest } from './state-audit.ts';
+
+export interface CheckParts extends Pick<ComparisonParts, 'self' | 'heartbeatMs' | 'electionTimeoutMs' | 'oddAt'> {
+  readonly membership: Membership;
+  readonly checksums: Checksums;
+  readonly audit: StateAudit;
+  readonly logNotes: Pick<LogNotes, 'saveOddAt' | 'saveDiffering' | 'saveChecksums'>;
+  /** What an earlier run gave to `saveDiffering`. */
+  readonly differing: ReadonlyMap<MemberSlot, Slot>;
+  readonly alarms: Alarms;
+  readonly links: () => {
+    sendCall(to: MemberSlot, call: { readonly log: LogReport }): void;
+    sendDigest(to: MemberSlot, frame: DigestFrame): void;
+  };
+  /** `logs.standing` may have changed. */
+  readonly onChange: () => void;
+  /** This node's state differs from the majority's, although its log does not; the text says how. */
+  readonly onDiverged: (text: string) => void;
+}
+
+export class ReplicaCheck {
+  readonly logs: LogComparison;
+  readonly #parts: CheckParts;
+  #savedOddAt: Slot | null;
+  readonly #differing: Map<MemberSlot, Slot>;
+  /** Why the state must be built again, once it is certain that the log is not to blame. */
+  #diverged: string | null = null;
+
+  constructor(parts: CheckParts) {
+    this.#parts = parts;
+    this.#savedOddAt = parts.oddAt;
+    this.#differing = new Map(parts.differing);
+    this.logs = new LogComparison({
+      ...parts,
+      configuration: () => parts.membership.configuration,
+      send: (to, log) => parts.links().sendCall(to, { log }),
+      onChange: () => this.#onChange(),
+    });
+  }
+
+  /** Call this before the node speaks to anyone; `nowMs` is monotonic. */
+  open(nowMs: number): void {
+    this.logs.tick(nowMs);
+    this.#onChange();
+  }
+
+  /** Whether this member, which may be this node, is known to differ. */
+  isOdd(member: MemberSlot): boolean {
+    const { self, audit, membership } = this.#parts;
+    const alarm = member === self ? ownAlarm(this.logs, membership) : alarmAbout(member, this.logs, membership);
+    return alarm !== null || audit.isOdd(member);
+  }
+
+  onApplied(slot: Slot, checksum: number): void {
+    this.#parts.checksums.note(slot, checksum);
+    this.logs.onApplied(slot);
+    if (slot % AGREED_SLOT_INTERVAL === 0) for (const to of this.#parts.membership.slots) this.#tellChanges(to, slot);
+  }
+
+  /** A peer's snapshot has replaced the state. */
+  onInstalled(slot: Slot, checksum: number): void {
+    this.#parts.checksums.note(slot, checksum);
+    this.logs.onApplied(slot);
+    this.logs.confirmAgain();
+  }
+
+  onSnapshotDue(): void {
+    this.#parts.logNotes.saveChecksums(this.#parts.checksums.encode());
+  }
+
+  /** A snapshot of this node's state: taken here, found at the start, or fetched from a peer. */
+  onSnapshot({ slot, sha256: digest }: Pick<SnapshotInfo, 'slot' | 'sha256'>): void {
+    const { self, membership } = this.#parts;
+    for (const to of membership.slots) this.#tellContent(to, { slot, digest });
+    this.#note(self, { slot, digest });
+  }
+
+  onConnected(member: MemberSlot, release: { readonly isEarlier: boolean }): void {
+    this.logs.onConnected(member, release);
+    if (!release.isEarlier) return;
+    const { checksums, audit } = this.#parts;
+    this.#tellChanges(member, checksums.lastSlot - (checksums.lastSlot % AGREED_SLOT_INTERVAL));
+    this.#tellContent(member, audit.newest());
+  }
+
+  onReport(from: MemberSlot, report: LogReport): void {
+    const wasCompared = this.logs.isCompared(from);
+    this.logs.onReport(from, report);
+    this.#noteDiffering();
+    // Only now, because the snapshots of different logs say nothing about memory.
+    if (!wasCompared && this.logs.isCompared(from)) this.#tellContent(from, this.#parts.audit.newest());
+  }
+
+  onDigest(from: MemberSlot, { of, slot, digest }: DigestFrame): void {
+    if (of === 'changes') this.logs.onChangesHash(from, slot, Number.parseInt(digest, 16));
+    else if (!this.logs.differsFrom(from)) this.#note(from, { slot, digest });
+    this.#noteDiffering();
+  }
+
+  /** Nodes of earlier releases compare this; the others ignore it. */
+  #tellChanges(to: MemberSlot, slot: Slot): void {
+    const checksum = this.#parts.checksums.at(slot);
+    if (checksum === null || slot === 0) return;
+    const digest = changesHashIn(checksum).toString(16).padStart(8, '0');
+    this.#parts.links().sendDigest(to, { kind: 'stateDigest', of: 'changes', slot, digest });
+  }
+
+  #tellContent(to: MemberSlot, content: StateDigest | null): void {
+    if (content === null || this.logs.differsFrom(to)) return;
+    this.#parts.links().sendDigest(to, { kind: 'stateDigest', of: 'content', ...content });
+  }
+
+  #onChange(): void {
+    const { membership, alarms, logNotes, onDiverged, onChange } = this.#parts;
+    const { logs } = this;
+    if (logs.oddAt !== this.#savedOddAt) logNotes.saveOddAt((this.#savedOddAt = logs.oddAt));
+    this.#noteDiffering();
+    const own = ownAlarm(logs, membership);
+    const over = own === null ? 'its log is no longer in doubt' : 'a majority has taken a side';
+    for (const kind of ['logDiffers', 'logsSplit'] as const) if (kind !== own?.kind) alarms.clear({ kind, text: over });
+    if (own !== null) alarms.raise(own);
+    for (const memberSlot of membership.slots) {
+      const alarm = alarmAbout(memberSlot, logs, membership);
+      const text = `the log of ${membership.nameOf(memberSlot)} is not known to differ any more`;
+      if (alarm === null) alarms.clear({ kind: 'peerLogDiffers', memberSlot, text });
+      else alarms.raise(alarm);
+    }
+    const diverged = this.#diverged;
+    if (diverged !== null && logs.standing === 'agreed') {
+      this.#diverged = null;
+      onDiverged(diverged);
+    }
+    onChange();
+  }
+
+  /** A recovery reads stopped nodes, and must not combine these logs. So a member stays noted until it is seen to agree. */
+  #noteDiffering(): void {
+    const { logs } = this;
+    const { checksums, logNotes } = this.#parts;
+    const found = logs.differences.filter(
+      ({ member, slot, isOdd }) =>
+        !this.#differing.has(member) && (slot !== null || (!isOdd && logs.standing === 'split')),
+    );
+    const over = [...this.#differing].filter(([member, slot]) => logs.agreesAt(member, slot));
+    for (const { member, slot } of found) this.#differing.set(member, slot ?? checksums.lastSlot + 1);
+    for (const [member] of over) this.#differing.delete(member);
+    if (found.length + over.length > 0) logNotes.saveDiffering(this.#differing);
+  }
+
+  #note(from: MemberSlot, digest: StateDigest): void {
+    const { audit, membership } = this.#parts;
+    for (const finding of audit.note(from, digest, membership.voters)) this.#act(finding);
+  }
+
+  #act(finding: AuditFinding): void {
+    const { alarms, membership } = this.#parts;
+    const text = findingText(finding, (member) => membership.nameOf(member));
+    switch (finding.kind) {
+      case 'split':
+        return alarms.raise({ kind: 'stateSplit', text });
+      case 'splitIsOver':
+        return alarms.clear({ kind: 'stateSplit', text });
+      case 'peerIsOdd':
+        return alarms.raise({ kind: 'stateDiffers', memberSlot: finding.member, text });
+      case 'agreesAgain':
+        return alarms.clear({ kind: 'stateDiffers', memberSlot: finding.member, text });
+      case 'selfIsOdd':
+        // Building the state again may replace the log by a peer's snapshot.
+        this.logs.confirmAgain();
+        this.#diverged = text;
+        return this.#onChange();
+    }
+  }
+}

@@ -1,0 +1,17 @@
+/** How much of the log is kept below a snapshot, so that a peer slightly behind need not fetch it. */
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
+import type { Storage } from '../../storage/storage.ts';
+
+const RETAINED = { slots: 8192, bytes: 128 * 1024 * 1024 };
+
+/** Never more than the rule lets lie between two snapshots. */
+export function retainedSlots(
+  log: Pick<Storage, 'firstSlot' | 'bytesBetween'>,
+  snapshotSlot: Slot,
+  rule?: SnapshotRule | null,
+): number {
+  let slots = Math.min(RETAINED.slots, rule?.maxSlots ?? RETAINED.slots, snapshotSlot + 1 - log.firstSlot);
+  while (slots > 1 && log.bytesBetween(snapshotSlot + 1 - slots, snapshotSlot) > RETAINED.bytes) slots >>= 1;
+  return Math.max(0, slots);
+}

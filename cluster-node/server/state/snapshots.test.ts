@@ -1,0 +1,75 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import { helloOf } from '../peer/codec.ts';
+import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
+import { Alarms } from '../events/alarms.ts';
+import { WorkMeter } from '../telemetry/work-meter.ts';
+import { Snapshots } from './snapshots.ts';
+import { StateAudit } from './state-audit.ts';
+
+const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
+
+test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'synod-snapshots-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const clusterId = 'c-test0001';
+  const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+  const audit = new StateAudit(1);
+  const done: string[] = [];
+  const snapshots = new Snapshots({
+    work: new WorkMeter(),
+    store: await openSnapshotStore({ dataDir, clusterId }),
+    hello: helloOf(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
+    tls: { ca: '', cert: '', key: '' },
+    rule,
+    logger: pino({ enabled: false }),
+    recorder: { event: () => undefined },
+    peers: () => [],
+    audit,
+    alarms: new Alarms({ record: () => undefined }),
+    trim: (slot) => done.push(`trim ${slot}`),
+  });
+  const machine = new KeyValueMachine(rule);
+  const takeAt = (slot: number) =>
+    new Promise((resolve) => {
+      while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+      snapshots.take(machine, firstConfiguration([self]), (taken) => {
+        done.push(`took ${taken.slot}`);
+        setImmediate(resolve);
+      });
+    });
+  await [1024, 2048, 3072, 3100].map(takeAt)[2];
+  await takeAt(3200);
+  // No schedule names this slot, so peers get it only once a majority has the same.
+  expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3072, false]);
+  for (const member of [1, 2]) audit.note(member, { slot: 3200, digest: 'ab' }, [1, 2, 3]);
+  expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3200, true]);
+  await takeAt(4096);
+  expect(done).toEqual(['took 1024', 'took 3072', 'trim 1024', 'took 3200', 'took 4096', 'trim 3072']);
+
+  // The start checks less than the whole file, yet no changed byte gives it another state.
+  const path = snapshots.newestFile?.path as string;
+  const whole = readFileSync(path);
+  const streamOf = (of?: KeyValueMachine) => Array.from(of?.snapshot().chunks() ?? [], (chunk) => chunk.join()).join();
+  for (let at = whole.length - 160; at < whole.length; at += 3) {
+    writeFileSync(path, whole.with(at, (whole[at] as number) ^ 1));
+    const store = new SnapshotStore(dirname(path), { dataDir, clusterId });
+    const loaded = await store.load(
+      (stream) => KeyValueMachine.restore(stream),
+      () => undefined,
+    );
+    expect(loaded?.appliedUpTo === 3200 || streamOf(loaded ?? undefined) === streamOf(machine), `byte ${at}`).toBe(
+      true,
+    );
+    expect(await store.checkAgain(4096)).toBeInstanceOf(Error);
+  }
+
+  snapshots.renew();
+  await takeAt(5120);
+  expect(done.at(-1), 'nothing is trimmed for the damaged one').toBe('took 5120');
+});

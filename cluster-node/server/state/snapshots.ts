@@ -1,0 +1,376 @@
+/**
+ * Snapshots in the running node. All nodes take one at the same agreed slots and write it in the background, one node
+ * after the other. Then the log is trimmed up to the previous snapshot, so that nothing is lost if the newest one is
+ * damaged. A node that is far behind fetches a peer's snapshot.
+ */
+import type { Socket } from 'node:net';
+import type { Logger } from 'pino';
+import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import {
+  type Configuration,
+  decodeConfiguration,
+  encodeConfiguration,
+} from '../../shared/contract/cluster/configuration.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
+import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
+import type { Hello } from '../peer/codec.ts';
+import type { PeerTls } from '../peer/identity.ts';
+import { fetchSnapshot } from '../peer/snapshot-client.ts';
+import { serveSnapshot } from '../peer/snapshot-server.ts';
+import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
+import type { WatchedFile } from '../../storage/file-watch.ts';
+import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
+import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
+import type { Alarms } from '../events/alarms.ts';
+import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
+import { withSlabsReady } from './ready-slabs.ts';
+import { sinkOf } from './snapshot-sink.ts';
+import type { StateAudit } from './state-audit.ts';
+
+const SERVED_AT_MOST = 2;
+const RETRY_MS = 3000;
+
+/** When and whether a snapshot of about this size is written. */
+type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
+
+export interface InstalledState {
+  readonly machine: KeyValueMachine;
+  readonly configuration: Configuration;
+}
+
+/** A state that is fixed, to be written. */
+interface FixedState {
+  readonly view: MachineSnapshot;
+  readonly configuration: Configuration;
+  readonly onTaken?: (snapshot: SnapshotInfo) => void;
+  /** It only shortens the next start: the log is not trimmed for it. */
+  readonly isExtra?: boolean;
+}
+
+export interface WantedSnapshot {
+  /** Whom to ask first; 0: anybody. */
+  readonly first: MemberSlot;
+  readonly minSlot: Slot;
+  /** A partly fetched snapshot is worth finishing when it is of this slot or later. */
+  readonly begunFrom: Slot;
+  /** Receives a sentence that says why a peer could not supply one. */
+  readonly onTrouble: (text: string) => void;
+}
+
+interface SlotRange {
+  readonly minSlot: Slot;
+  /** null: no upper limit. */
+  readonly maxSlot: Slot | null;
+}
+
+export interface SnapshotsParts {
+  readonly store: SnapshotStore;
+  readonly work: WorkMeter;
+  readonly hello: Hello;
+  readonly tls: PeerTls;
+  /** When restored machines take snapshots; undefined: the default rule. */
+  readonly rule: SnapshotRule | undefined;
+  readonly logger: Logger;
+  readonly recorder: Pick<Recorder, 'event'>;
+  /** Everybody who may be asked for a snapshot; this node is left out here. */
+  readonly peers: () => readonly MemberAddress[];
+  /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
+  readonly audit: Pick<StateAudit, 'isDisputed' | 'isOdd' | 'agreedContentUpTo'>;
+  /** The log may forget what is at or below this slot. */
+  readonly trim: (slot: Slot) => void;
+  readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
+}
+
+export class Snapshots {
+  readonly #parts: SnapshotsParts;
+  readonly #stop = new AbortController();
+  #taking: Promise<unknown> | null = null;
+  /** The newest one that fell due while another was written. */
+  #waiting: FixedState | null = null;
+  /** The newest snapshot that is no extra one. The log is trimmed up to it after the next. */
+  #trimSlot: Slot = 0;
+  #retryAtMs = Number.POSITIVE_INFINITY;
+  #fetching: Promise<InstalledState | null> | null = null;
+  /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
+  #hurried = 0;
+  /** The last snapshot that was taken in a pause, and the newest one before it. */
+  #ofPause: { readonly slot: Slot; readonly before: SnapshotInfo | null } | null = null;
+  #served = 0;
+  #newest: SnapshotInfo | null = null;
+
+  constructor(parts: SnapshotsParts) {
+    this.#parts = parts;
+  }
+
+  /** The newest undamaged snapshot; null: there is none, or none was read yet. */
+  get newest(): SnapshotInfo | null {
+    return this.#newest;
+  }
+
+  /** 0: there is none. */
+  get newestSlot(): Slot {
+    return this.#newest?.slot ?? 0;
+  }
+
+  /** The newest snapshot that peers may get. */
+  get shared(): SnapshotInfo | null {
+    return this.#isUncompared(this.newestSlot) ? (this.#ofPause?.before ?? null) : this.#newest;
+  }
+
+  /** Whether none is being written or fetched, or waits to be compared. */
+  get isAtRest(): boolean {
+    return this.#taking === null && this.#fetching === null && !this.#isUncompared(this.newestSlot);
+  }
+
+  /** The others may have missed a pause. Then nobody would notice if this node passed on damaged memory. */
+  #isUncompared(slot: Slot): boolean {
+    return slot === this.#ofPause?.slot && slot > this.#parts.audit.agreedContentUpTo;
+  }
+
+  get newestFile(): WatchedFile | null {
+    const newest = this.#newest;
+    return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
+  }
+
+  /** Writes the machine as it is now, after the snapshot that is being written. An extra one does not wait for that. */
+  take(machine: KeyValueMachine, configuration: Configuration, onTaken: (snapshot: SnapshotInfo) => void): void {
+    const isExtra = !machine.isSnapshotDue;
+    if (this.#taking !== null && isExtra) return;
+    const fixed = { view: machine.snapshot(), configuration, onTaken, isExtra };
+    if (isExtra && !machine.isExtraSnapshotDue) this.#ofPause = { slot: machine.appliedUpTo, before: this.#newest };
+    // An extra one leaves room for one that is needed.
+    const terms: Terms = (bytes) => ({
+      afterBytes: this.#placeAmong(configuration) * bytes,
+      ...(isExtra && { neededBytes: 2 * bytes }),
+    });
+    if (this.#taking === null) return this.#takeInBackground(fixed, terms);
+    this.#waiting?.view.close();
+    this.#waiting = fixed;
+  }
+
+  /** Call this often. After a failure it tries again without waiting for the next agreed slot, which may be far away. */
+  retry(state: () => InstalledState, nowMs: number): void {
+    if (nowMs < this.#retryAtMs || this.#taking !== null || !state().machine.isSettled) return;
+    // Writing the newest file again would look like its loss.
+    if (this.#retryAtMs === 0 && state().machine.appliedUpTo === this.newestSlot) return;
+    this.#takeInBackground(fix(state()), (neededBytes) => ({ neededBytes }));
+  }
+
+  /** Has `retry` write a snapshot, as soon as there is a slot after the newest one. */
+  renew(): void {
+    this.#retryAtMs = 0;
+    // The newest one may be damaged, and then an older one needs the log.
+    this.#trimSlot = 0;
+  }
+
+  /**
+   * Waits for a snapshot that is being written and for an unfinished entry, then writes the state. `onBegin` is called in
+   * the turn in which the state is fixed. Throws SnapshotFailedError, and what `onBegin` throws.
+   */
+  async takeNow(current: () => InstalledState, onBegin: (slot: Slot) => void): Promise<void> {
+    while (this.#taking !== null || !current().machine.isSettled) {
+      this.#hurried += 1;
+      await (this.#taking ?? current().machine.settled());
+      this.#hurried -= 1;
+    }
+    const state = current();
+    onBegin(state.machine.appliedUpTo);
+    // An empty machine needs none.
+    if (state.machine.appliedUpTo === 0) return;
+    const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
+    this.#await(written.catch(() => undefined));
+    await written;
+  }
+
+  #takeInBackground(state: FixedState, terms: Terms): void {
+    if (this.#stop.signal.aborted) return state.view.close();
+    const before = this.#trimSlot;
+    const onWritten = (snapshot: SnapshotInfo) => {
+      state.onTaken?.(snapshot);
+      if (before > 0 && !state.isExtra) this.#parts.trim(before);
+    };
+    this.#await(this.#write(state, terms).then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
+  }
+
+  #await(taking: Promise<unknown>): void {
+    this.#taking = taking.finally(() => {
+      const next = this.#waiting;
+      this.#taking = this.#waiting = null;
+      if (next === null || next.view.slot <= this.newestSlot || this.#hurried > 0) next?.view.close();
+      else this.#takeInBackground(next, () => ({}));
+    });
+  }
+
+  async #write({ view, configuration, isExtra }: FixedState, terms: Terms): Promise<SnapshotInfo> {
+    const { store, logger, alarms } = this.#parts;
+    const { slot } = view;
+    const startedMs = performance.now();
+    const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
+    const snapshot = await store
+      .write({ ...wanted, chunks: view.chunks(), ...terms(view.estimatedBytes) })
+      .catch((error: Error) => {
+        view.close();
+        const { message, cause } = error;
+        throw cause instanceof Error ? new SnapshotFailedError(`${message} (${cause.message})`, { cause }) : error;
+      });
+    this.#found(snapshot, isExtra);
+    const tookMs = Math.round(performance.now() - startedMs);
+    logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
+    const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
+    this.#parts.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
+    this.#retryAtMs = Number.POSITIVE_INFINITY;
+    alarms.clear({ kind: 'snapshotFailed', text: 'a snapshot could be taken again' });
+    return snapshot;
+  }
+
+  #onFailed({ message, cause }: Error): void {
+    if (this.#stop.signal.aborted) return;
+    this.#retryAtMs = performance.now() + RETRY_MS;
+    const next = isNoSpace(cause) ? 'free some space; ' : '';
+    const text = `${message}; ${next}it is tried again every few seconds, and the log is kept whole until then`;
+    this.#parts.alarms.raise({ kind: 'snapshotFailed', text });
+  }
+
+  /**
+   * How many members write their snapshots before this node. All are due at the same slot, and writing slows a node
+   * down. Writing one after the other leaves a fast quorum.
+   */
+  #placeAmong({ members }: Configuration): number {
+    return members.filter(({ memberSlot }) => memberSlot < this.#parts.hello.memberSlot).length;
+  }
+
+  /** Answers a peer's connection for a snapshot. */
+  serve(from: string, socket: Socket): void {
+    if (this.#served >= SERVED_AT_MOST || this.#stop.signal.aborted) {
+      socket.destroy();
+      return;
+    }
+    this.#served += 1;
+    const { store, logger } = this.#parts;
+    const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer asked for a snapshot');
+    const open = (maxSlot: Slot | null) => this.#openUndisputed(store, maxSlot);
+    void serveSnapshot(socket, open, onEnd).finally(() => {
+      this.#served -= 1;
+    });
+  }
+
+  /** A node with damaged memory must not pass its state on before the other members have noticed. */
+  async #openUndisputed(store: SnapshotStore, maxSlot: Slot | null): Promise<SnapshotReader | null> {
+    for (const slot of await store.slots()) {
+      if (slot > (maxSlot ?? slot) || this.#isUncompared(slot)) continue;
+      const file = this.#parts.audit.isDisputed(slot) ? null : await store.openForReading(slot);
+      if (file !== null) return file;
+    }
+    return null;
+  }
+
+  /**
+   * Fetches a snapshot from a peer and builds a machine from it; null when no peer could give one. Only one fetch runs
+   * at a time: a second call shares the outcome of the first.
+   */
+  fetch(wanted: WantedSnapshot): Promise<InstalledState | null> {
+    this.#fetching ??= this.#fetch(wanted).finally(() => {
+      this.#fetching = null;
+      this.#parts.work.current = null;
+    });
+    return this.#fetching;
+  }
+
+  /** Resolves when the fetch that runs now has ended, however it ends. */
+  async fetchEnded(): Promise<void> {
+    await Promise.allSettled([this.#fetching]);
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all([this.#fetching, this.#taking]);
+  }
+
+  /** Finishes a partly fetched snapshot if a peer still has it, because a newer one would have to be fetched from its beginning. */
+  async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<InstalledState | null> {
+    const begun = await this.#parts.store.begunSlot().catch(() => 0);
+    if (begun >= begunFrom) {
+      const state = await this.#ask(first, { minSlot: begun, maxSlot: begun }, () => undefined);
+      if (state !== null) return state;
+    }
+    const newest = { minSlot, maxSlot: null };
+    // The second attempt is the last before the core is told that this failed.
+    return (
+      (await this.#ask(first, newest, onTrouble)) ??
+      (await this.#ask(first, { ...newest, isLastResort: true }, onTrouble))
+    );
+  }
+
+  /** Asks one peer after the other. */
+  async #ask(
+    first: MemberSlot,
+    range: SlotRange & { readonly isLastResort?: boolean },
+    onTrouble: WantedSnapshot['onTrouble'],
+  ): Promise<InstalledState | null> {
+    const { hello, tls, store, logger, peers, audit, alarms } = this.#parts;
+    const inOrder = peers()
+      .filter(({ nodeId, memberSlot }) => nodeId !== hello.nodeId && !audit.isOdd(memberSlot))
+      .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
+    for (const peer of inOrder) {
+      if (this.#stop.signal.aborted) return null;
+      let state: InstalledState | null = null;
+      const sink = sinkOf<InstalledState>(store, {
+        work: this.#parts.work,
+        onBegin: ({ slot, fileBytes }, fromByte) =>
+          logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
+        build: (stream, whole) => this.#build(stream, whole),
+        onComplete: ({ info, built }) => {
+          this.#found(info);
+          state = built;
+        },
+      });
+      const startedMs = performance.now();
+      try {
+        const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
+        logger.info({ slot, peer: peer.name }, 'got a snapshot');
+        const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
+        this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
+        alarms.clear({ kind: 'fetchFailed', text: 'a snapshot came from a peer' });
+        return state;
+      } catch (error) {
+        logger.warn({ peer: peer.name, err: error }, 'could not get a snapshot');
+        onTrouble(`this node is far behind and needs a snapshot: ${(error as Error).message}`);
+      }
+    }
+    return null;
+  }
+
+  /** The state of the newest snapshot that can be read; null when there is none. */
+  async loadNewest(): Promise<InstalledState | null> {
+    const { store, logger } = this.#parts;
+    const onDamaged = (error: Error) =>
+      logger.error({ err: error }, 'a snapshot is damaged; going on with an older one');
+    const loaded = this.#parts.work.begin('load', await store.newestBytes());
+    return store.load(async (stream, whole) => {
+      const state = await this.#build(counted(stream, loaded), whole);
+      this.#found(whole());
+      return state;
+    }, onDamaged);
+  }
+
+  async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<InstalledState> {
+    const machine = await withSlabsReady(() => KeyValueMachine.restore(stream, this.#parts.rule));
+    const { slot, configuration } = whole();
+    if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
+    return { machine, configuration: decodeConfiguration(configuration) };
+  }
+
+  #found(snapshot: SnapshotInfo, isExtra = false): void {
+    // The log may be trimmed up to this one, so peers must be able to get it.
+    if (!isExtra && snapshot.slot === this.#ofPause?.slot) this.#ofPause = null;
+    if (!isExtra) this.#trimSlot = Math.max(this.#trimSlot, snapshot.slot);
+    if (snapshot.slot > this.newestSlot) this.#newest = snapshot;
+  }
+}
+
+function fix({ machine, configuration }: InstalledState): FixedState {
+  return { view: machine.snapshot(), configuration };
+}

@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import { Alarms } from '../events/alarms.ts';
+import { Membership } from '../members/membership.ts';
+import { StateKeeper, type StateParts } from './state-keeper.ts';
+
+const configuration = firstConfiguration([
+  { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
+]);
+
+function machineAt(slot: number): KeyValueMachine {
+  const machine = new KeyValueMachine();
+  for (let next = 1; next <= slot; next++) machine.apply(next, new Uint8Array(0));
+  return machine;
+}
+
+const nothing = () => undefined;
+const alarms = new Alarms({ record: () => undefined });
+
+function keeperAt(slot: number, parts: Partial<StateParts> = {}): StateKeeper {
+  return new StateKeeper(machineAt(slot), {
+    membership: new Membership(configuration, { named: [], contacts: [] }),
+    snapshots: { take: () => undefined },
+    check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
+    alarms,
+    onConfiguration: () => undefined,
+    hasOlderMember: () => false,
+    ...parts,
+  });
+}
+
+test('a node that goes on is not too far behind any more', () => {
+  alarms.raise({ kind: 'fetchFailed', text: 'this node is too far behind' });
+  keeperAt(1).apply(2, new Uint8Array(0));
+  expect(alarms.list()).toEqual([]);
+});
+
+test('two states of peers that a slow disk let through together take over one after the other', () => {
+  const keeper = keeperAt(1);
+  keeper.prepare({ machine: machineAt(3), configuration });
+  keeper.prepare({ machine: machineAt(5), configuration });
+  keeper.install(3);
+  expect(keeper.machine.appliedUpTo).toBe(3);
+  keeper.install(5);
+  expect(keeper.machine.appliedUpTo).toBe(5);
+  // An older one that comes late changes nothing.
+  keeper.install(3);
+  expect(keeper.machine.appliedUpTo).toBe(5);
+});
+
+test.for([
+  { isOlder: false, slot: 131_072, isTaken: true },
+  { isOlder: true, slot: 131_072, isTaken: false },
+  { isOlder: true, slot: 1_048_576, isTaken: true },
+])('beside an older member ($isOlder), the snapshot of slot $slot is taken: $isTaken', ({ isOlder, slot, isTaken }) => {
+  let taken = 0;
+  keeperAt(slot - 1, { hasOlderMember: () => isOlder, snapshots: { take: () => taken++ } }).apply(
+    slot,
+    new Uint8Array(0),
+  );
+  expect(taken).toBe(Number(isTaken));
+});

@@ -1,0 +1,82 @@
+/**
+ * The replicated state of this node, and what follows from each applied slot: a new configuration, a snapshot that is
+ * due, a comparison with the other members. Installing a peer's snapshot replaces the whole machine.
+ */
+import { violated } from '../../shared/basics/invariant.ts';
+import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
+import type { KeyValueMachine, Progress } from '../../kv/machine.ts';
+import type { Alarms } from '../events/alarms.ts';
+import { configurationAfter, type Membership } from '../members/membership.ts';
+import type { ReplicaCheck } from './replica-check.ts';
+import type { InstalledState, Snapshots } from './snapshots.ts';
+
+export interface StateParts {
+  readonly membership: Membership;
+  readonly snapshots: Pick<Snapshots, 'take'>;
+  /** Whether a member is known to run a release that takes fewer snapshots. */
+  readonly hasOlderMember: () => boolean;
+  /** Compares this node's state with that of the other members. */
+  readonly check: Pick<ReplicaCheck, 'onApplied' | 'onInstalled' | 'onSnapshotDue' | 'onSnapshot'>;
+  readonly alarms: Alarms;
+  /** Another configuration may be in force, from this slot on. */
+  readonly onConfiguration: (configuration: Configuration, fromSlot: Slot) => void;
+}
+
+export class StateKeeper {
+  #machine: KeyValueMachine;
+  readonly #parts: StateParts;
+  /** States built from peers' snapshots, by slot. */
+  readonly #prepared = new Map<Slot, InstalledState>();
+
+  constructor(machine: KeyValueMachine, parts: StateParts) {
+    this.#machine = machine;
+    this.#parts = parts;
+  }
+
+  get machine(): KeyValueMachine {
+    return this.#machine;
+  }
+
+  /** Takes a step of the next slot. While that is unfinished, call this again with the same entry. */
+  apply(slot: Slot, value: Uint8Array): Progress {
+    const { membership, onConfiguration, alarms, check } = this.#parts;
+    const { appliedUpTo } = this.#machine;
+    if (slot !== appliedUpTo + 1) violated('each slot is applied once, in order', { slot, appliedUpTo });
+    const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
+    if (applied === 'unfinished') return applied;
+    // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
+    alarms.clear({ kind: 'fetchFailed', text: 'a peer’s log reached back far enough' });
+    const configuration = configurationAfter(membership.configuration, value);
+    if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
+    check.onApplied(slot, this.#machine.checksum);
+    // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
+    const isDue = this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue;
+    if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) this.takeSnapshot();
+    return applied;
+  }
+
+  /** Only while no entry is unfinished. */
+  takeSnapshot(): void {
+    const { check, snapshots, membership } = this.#parts;
+    check.onSnapshotDue();
+    snapshots.take(this.#machine, membership.configuration, (taken) => check.onSnapshot(taken));
+  }
+
+  /** Keeps a state built from a peer's snapshot until the core calls for it (`install`). */
+  prepare(state: InstalledState): void {
+    this.#prepared.set(state.machine.appliedUpTo, state);
+  }
+
+  /** Switches to the state prepared for this slot, unless the machine is further already. */
+  install(slot: Slot): void {
+    const state = this.#prepared.get(slot);
+    // A later state may already be waiting when a slow disk delayed both.
+    for (const passed of this.#prepared.keys()) if (passed <= slot) this.#prepared.delete(passed);
+    if (slot <= this.#machine.appliedUpTo) return;
+    if (state === undefined) return violated('a snapshot is loaded before it is installed', { slot });
+    this.#machine = state.machine;
+    this.#parts.onConfiguration(state.configuration, slot + 1);
+    this.#parts.check.onInstalled(slot, state.machine.checksum);
+  }
+}

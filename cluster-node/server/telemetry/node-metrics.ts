@@ -1,0 +1,170 @@
+/**
+ * Prometheus metrics of the node. Names follow Prometheus' rules (base units, `_total` for counters). Metrics that
+ * mean the same as in etcd have etcd's names, so that its dashboards and alerts work. The number of series depends
+ * only on the number of members, of the API's methods, and of the host's drives and sensors.
+ */
+import { memberIdOf } from '../api/identity.ts';
+import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
+import type { ProbedPath } from '../../shared/contract/clients/probes.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import { Exposition } from '../../monitoring/metrics/exposition.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import { putCalls, putProbes } from './client-metrics.ts';
+import type { NodeMeters } from './sample.ts';
+import { VERSION } from '../../shared/basics/version.ts';
+import { putHost } from '../../monitoring/hardware/host-metrics.ts';
+import type { HostWatch } from '../../monitoring/hardware/host-watch.ts';
+import { residentBytes } from '../process/resident-bytes.ts';
+
+export interface MetricSources {
+  readonly clusterId: string;
+  readonly self: MemberAddress;
+  readonly core: CoreStatus;
+  readonly machine: KeyValueMachine;
+  readonly meters: NodeMeters;
+  readonly pendingCalls: number;
+  readonly watchers: number;
+  readonly dataBytes: number;
+  readonly quotaBytes: number | null;
+  readonly isDiskFull: boolean;
+  readonly host: HostWatch;
+  readonly probes: readonly ProbedPath[];
+  readonly certificatesEndAtUnixMs: number;
+}
+
+export function nodeMetrics(sources: MetricSources): string {
+  const text = new Exposition();
+  putIdentity(text, sources);
+  putConsensus(text, sources);
+  putClients(text, sources);
+  putCalls(text, sources.meters.tally.clients);
+  putProbes(text, sources.probes);
+  putPeers(text, sources);
+  putLinks(text, sources);
+  putStorage(text, sources);
+  putMemory(text, sources);
+  putProcess(text, sources);
+  putHost(text, sources.host);
+  return text.toString();
+}
+
+function putIdentity(text: Exposition, { clusterId, self, certificatesEndAtUnixMs }: MetricSources): void {
+  const { nodeId, name, memberSlot } = self;
+  const labels = { cluster_id: clusterId, node_id: nodeId, node: name, member_slot: memberSlot, version: VERSION };
+  text.samples({ name: 'synod_node_info', help: 'What this node is; always 1.', type: 'gauge' }, [
+    { labels, value: 1 },
+  ]);
+  const help = 'When the first certificate of this node ends, in seconds since 1970.';
+  text.gauge('synod_certificates_expiry_timestamp_seconds', help, certificatesEndAtUnixMs / 1000);
+}
+
+function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: MetricSources): void {
+  const role = core.configuration.members.find(({ memberSlot }) => memberSlot === self.memberSlot)?.role;
+  text.gauge('etcd_server_has_leader', 'Whether this node has a leader.', Number(core.believedLeader !== 0));
+  text.gauge('etcd_server_is_leader', 'Whether this node leads.', Number(core.role === 'leader'));
+  text.gauge('etcd_server_is_learner', 'Whether this node is a learner.', Number(role === 'learner'));
+  text.counter(
+    'etcd_server_leader_changes_seen_total',
+    'Changes of leader that this node has seen.',
+    meters.leaderChanges,
+  );
+  text.gauge('etcd_server_proposals_committed_total', 'Every slot up to this one is decided.', core.decidedUpTo);
+  text.gauge('etcd_server_proposals_applied_total', 'Every slot up to this one is applied.', core.appliedUpTo);
+  const pending = Math.max(core.pendingRequests, pendingCalls);
+  text.gauge('etcd_server_proposals_pending', 'Requests of clients that wait at this node.', pending);
+  const { failedProposals } = meters.tally;
+  text.counter('etcd_server_proposals_failed_total', 'Changes that were refused or given up.', failedProposals);
+  text.gauge('synod_believed_leader', 'Member slot of the leader that the node follows; 0: none.', core.believedLeader);
+  text.gauge('synod_leader_ballot', 'Ballot of the leader that the node follows.', core.leaderBallot);
+  text.gauge('synod_promised_ballot', 'Highest ballot that this node has promised.', core.promised);
+  text.gauge('synod_accepted_slot', 'Highest slot with an accepted value here.', core.acceptedUpTo);
+  text.gauge('synod_undecided_slots', 'Slots that are proposed and not decided.', core.undecidedSlots);
+  text.gauge(
+    'synod_faulty_slots',
+    'Slots whose value the disk lost and that must be fetched from peers.',
+    core.faultySlots,
+  );
+  text.gauge('synod_quorum_connected', 'Whether a quorum is connected.', Number(core.quorumConnected));
+  text.gauge('synod_configuration_id', 'The configuration in force.', core.configuration.configId);
+}
+
+function putClients(text: Exposition, { meters, machine, watchers }: MetricSources): void {
+  text.counter('synod_client_writes_total', 'Writes that this node has acknowledged.', meters.writesTotal);
+  text.counter('synod_client_reads_total', 'Reads received by this node and answered.', meters.readsTotal);
+  const help = 'Time from a write request to its answer.';
+  text.histogram('synod_client_write_duration_seconds', help, meters.commitSinceStart.read());
+  text.gauge('etcd_debugging_mvcc_keys_total', 'Keys.', machine.keyCount);
+  text.gauge('etcd_debugging_mvcc_current_revision', 'Revision.', machine.revision);
+  text.gauge('etcd_debugging_mvcc_watcher_total', 'Watchers of keys at this node.', watchers);
+  text.gauge('synod_leases', 'Leases that have not ended.', machine.leases.size);
+}
+
+function putPeers(text: Exposition, { core }: MetricSources): void {
+  const of = (figure: (peer: CoreStatus['peers'][number]) => number | null) =>
+    core.peers.map((peer) => ({ labels: { peer: peer.member }, value: figure(peer) }));
+  const seconds = (milliseconds: number | null) => (milliseconds === null ? null : milliseconds / 1000);
+  text.samples(
+    { name: 'synod_peer_round_trip_seconds', help: 'Round trip to a peer.', type: 'gauge' },
+    of(({ roundTripMs }) => seconds(roundTripMs)),
+  );
+  text.samples(
+    { name: 'synod_peer_heard_seconds', help: 'Time since the last message from a peer.', type: 'gauge' },
+    of(({ heardMsAgo }) => seconds(heardMsAgo)),
+  );
+  text.samples(
+    { name: 'synod_peer_decided_slot', help: 'Highest slot that a peer reported as decided.', type: 'gauge' },
+    of(({ decidedUpTo }) => decidedUpTo),
+  );
+}
+
+/** As in etcd, a peer is named by its member id in hexadecimal. Snapshots have connections of their own and are not counted. */
+function putLinks(text: Exposition, { self, core, meters }: MetricSources): void {
+  const peers = core.configuration.members
+    .filter(({ memberSlot }) => memberSlot !== self.memberSlot)
+    .map(({ nodeId, memberSlot }) => ({
+      id: memberIdOf(nodeId).toString(16),
+      totals: meters.tally.links.of(memberSlot),
+    }));
+  const counters = [
+    ['sent_bytes', 'To', 'sentBytes', 'Bytes of messages to a peer.'],
+    ['received_bytes', 'From', 'receivedBytes', 'Bytes of messages from a peer.'],
+    ['sent_failures', 'To', 'sendFailures', 'Messages that were dropped for lack of a connection to a peer.'],
+  ] as const;
+  for (const [name, label, figure, help] of counters)
+    text.samples(
+      { name: `etcd_network_peer_${name}_total`, help, type: 'counter' },
+      peers.map(({ id, totals }) => ({ labels: { [label]: id }, value: totals[figure] })),
+    );
+  text.histograms(
+    { name: 'etcd_network_peer_round_trip_time_seconds', help: 'Round trip of a heartbeat, once a second.' },
+    peers.map(({ id, totals }) => ({ labels: { To: id }, reading: totals.roundTrips.read() })),
+  );
+}
+
+function putStorage(text: Exposition, { meters, dataBytes, isDiskFull }: MetricSources): void {
+  const help = 'Time of a group commit to the log: write and sync in one.';
+  text.histogram('etcd_disk_wal_fsync_duration_seconds', help, meters.fsyncSinceStart.read());
+  const ofState = 'Time of a sync of the applied state: a snapshot is synced after every 4 MiB.';
+  text.histogram('etcd_disk_backend_commit_duration_seconds', ofState, meters.snapshotSyncs.read());
+  text.gauge('synod_data_folder_bytes', 'Size of the data folder.', dataBytes);
+  text.gauge('synod_disk_full', 'Whether there is no room for the log.', Number(isDiskFull));
+}
+
+/** etcd's database is a file, and ours is in memory. Its alerts on size, growth and fragmentation use these names. */
+function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): void {
+  const { totalBytes, unusedBytes, versions } = machine.held;
+  const compacted = Math.max(0, machine.history.compactedUpTo);
+  text.gauge('etcd_server_quota_backend_bytes', 'Size of the store above which puts are refused.', quotaBytes);
+  text.gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory of the store: keys, history and leases.', totalBytes);
+  text.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Memory of the store without gaps.', totalBytes - unusedBytes);
+  text.gauge('etcd_debugging_mvcc_compact_revision', 'Revision of the last compaction; 0: none.', compacted);
+  text.gauge('synod_versions', 'Versions of keys in memory.', versions);
+}
+
+/** Named as in Prometheus' client libraries. */
+function putProcess(text: Exposition, { meters }: MetricSources): void {
+  const { user, system } = process.cpuUsage();
+  text.counter('process_cpu_seconds_total', 'CPU time used.', (user + system) / 1e6);
+  text.gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());
+  text.gauge('process_start_time_seconds', 'Start, in seconds since 1970.', meters.startedAtUnixMs / 1000);
+}

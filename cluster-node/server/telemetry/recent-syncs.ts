@@ -1,0 +1,26 @@
+/** Tells whether the node's own disk is slow, for alerts that are sent with no console open. */
+import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
+
+/** Only syncs in a row that take this long together count, and at least two of them. */
+const SLOW_FOR_MS = 3000;
+/** After this long without a sync, the speed of the disk is unknown. */
+const IDLE_MS = 15_000;
+
+export class RecentSyncs {
+  #count = 0;
+  #totalMs = 0;
+  #lastAtMs = 0;
+
+  record(tookMs: number): void {
+    const isSlow = tookMs >= SLOW_SYNC_MS;
+    this.#count = isSlow ? this.#count + 1 : 0;
+    this.#totalMs = isSlow ? this.#totalMs + tookMs : 0;
+    if (isSlow) this.#lastAtMs = performance.now();
+  }
+
+  /** The mean of the slow syncs. undefined: the disk is not known to be slow. */
+  get slowMs(): number | undefined {
+    const isSlow = this.#count > 1 && this.#totalMs >= SLOW_FOR_MS && performance.now() - this.#lastAtMs < IDLE_MS;
+    return isSlow ? this.#totalMs / this.#count : undefined;
+  }
+}

@@ -1,0 +1,182 @@
+/** The figures that a node reports once a second. */
+import { type Alarm, stops } from '../../shared/contract/common/alarms.ts';
+import type { MemberRole } from '../../shared/contract/cluster/configuration.ts';
+import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';
+import type { SiteReport } from '../../shared/contract/cluster/leader-site.ts';
+import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { LoadedCertificates, NodeGlance, Percentiles } from '../../shared/contract/calls/sample.ts';
+import type { ServingReport } from '../../shared/contract/clients/serving.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import { Histogram } from '../../monitoring/metrics/histogram.ts';
+import { LatencyWindow } from '../../monitoring/metrics/latency.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+import { Tally } from '../../monitoring/recorder/tally.ts';
+import { damageAlarms } from '../../storage/log/damage.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { hasServed } from '../../shared/contract/cluster/generation.ts';
+import { RecentSyncs } from './recent-syncs.ts';
+import { WorkMeter } from './work-meter.ts';
+
+export class NodeMeters {
+  readonly startedAtUnixMs = Date.now();
+  /** From a client's request to its answer. */
+  readonly #commit = new LatencyWindow();
+  readonly #fsync = new LatencyWindow();
+  readonly commitSinceStart = new Histogram();
+  readonly fsyncSinceStart = new Histogram();
+  /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
+  readonly #lag = new LatencyWindow();
+  readonly recentSyncs = new RecentSyncs();
+  readonly work = new WorkMeter();
+  readonly snapshotSyncs = new Histogram();
+  /** For the flight recorder, whose intervals are not those of a console. */
+  readonly tally = new Tally();
+  writesTotal = 0;
+  readsTotal = 0;
+  /** Changes of leader that this node has seen. */
+  leaderChanges = 0;
+
+  observe(kind: 'write' | 'read', latencyMs: number): void {
+    if (kind === 'read') {
+      this.readsTotal += 1;
+      this.tally.counts.reads += 1;
+    } else {
+      this.writesTotal += 1;
+      this.#commit.record(latencyMs);
+      this.tally.commits.record(latencyMs);
+      this.commitSinceStart.record(latencyMs);
+    }
+  }
+
+  /** One group commit. */
+  onSync(tookMs: number): void {
+    this.#fsync.record(tookMs);
+    this.recentSyncs.record(tookMs);
+    this.tally.onSync(tookMs);
+    this.fsyncSinceStart.record(tookMs);
+  }
+
+  /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync in progress. */
+  onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
+    this.#lag.record(Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs)));
+  }
+
+  /** Percentiles of the interval since the previous call. */
+  takePercentiles(): Percentiles {
+    const eventLoopLagMs = this.#lag.take().p99Ms;
+    return {
+      commitLatency: this.#commit.take(),
+      fsyncLatency: this.#fsync.take(),
+      callLatency: this.tally.clients.takeLatency(),
+      eventLoopLagMs,
+    };
+  }
+}
+
+export interface SampleSources {
+  readonly loaded: {
+    readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
+    readonly certificates: { readonly loaded: LoadedCertificates };
+  };
+  readonly self: MemberAddress;
+  readonly version: string;
+  readonly process: { readonly pid: number; readonly residentBytes: number };
+  readonly core: CoreStatus;
+  readonly machine: KeyValueMachine;
+  readonly storage: Pick<
+    Storage,
+    'damages' | 'writingForMs' | 'syncedUpTo' | 'foundUpTo' | 'unsyncedRecords' | 'dataBytes'
+  >;
+  readonly meters: NodeMeters;
+  readonly largeWrites: { readonly wereMade: boolean };
+  readonly duties: { readonly revision: number };
+  readonly alerts: NodeGlance['alerts'];
+  readonly host: { readonly report: NodeGlance['host'] };
+  readonly backups?: NodeGlance['backups'];
+  readonly snapshotSlot: number;
+  readonly alarms: readonly Alarm[];
+  readonly pendingCalls: number;
+  readonly watchers: number;
+  readonly isConnected: (member: number) => boolean;
+  readonly faults: readonly ActiveNodeFault[];
+  readonly serving: ServingReport;
+  readonly leaderSite?: SiteReport | undefined;
+  readonly maintenance: NodeGlance['maintenance'];
+  readonly quotaBytes: number | null;
+}
+
+export function nodeGlance(sources: SampleSources): NodeGlance {
+  const { self, core, machine, storage, meters, process } = sources;
+  const slotsWith = (role: MemberRole) =>
+    core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
+  const activeAlarms = [...(core.faultySlots > 0 ? damageAlarms(storage.damages) : []), ...sources.alarms];
+  return {
+    nodeId: self.nodeId,
+    memberSlot: self.memberSlot,
+    version: sources.version,
+    pid: process.pid,
+    startedAtUnixMs: meters.startedAtUnixMs,
+    role: core.role,
+    believedLeader: core.believedLeader,
+    leaderBallot: core.leaderBallot,
+    promised: core.promised,
+    acceptedUpTo: core.acceptedUpTo,
+    decidedUpTo: core.decidedUpTo,
+    appliedUpTo: core.appliedUpTo,
+    quorumConnected: core.quorumConnected,
+    votes: !stops(activeAlarms, 'votes'),
+    configuration: {
+      configId: core.configuration.configId,
+      voters: slotsWith('voter'),
+      learners: slotsWith('learner'),
+    },
+    generation: sources.loaded.config.generation?.number,
+    hasServed: sources.loaded.config.generation && hasServed(core.decidedUpTo, sources.loaded.config.seed),
+    behind: core.behind,
+    work: meters.work.current,
+    faultySlots: core.faultySlots,
+    snapshotSlot: sources.snapshotSlot,
+    activeAlarms,
+    alarms: activeAlarms.map(({ text }) => text),
+    revision: machine.revision,
+    keys: machine.keyCount,
+    writePendingMs: Math.round(storage.writingForMs(performance.now())),
+    slowSyncMs: meters.recentSyncs.slowMs,
+    log: {
+      syncedUpTo: storage.syncedUpTo,
+      foundUpTo: storage.foundUpTo,
+      damages: storage.damages.filter(({ kind }) => kind !== 'tornTail').length,
+    },
+    writesTotal: meters.writesTotal,
+    readsTotal: meters.readsTotal,
+    clients: meters.tally.clients.sample(sources.watchers),
+    serving: sources.serving,
+    leaderSite: sources.leaderSite,
+    maintenance: sources.maintenance,
+    guardsStops: true,
+    queues: {
+      undecidedSlots: core.undecidedSlots,
+      pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls),
+      unsyncedRecords: storage.unsyncedRecords,
+    },
+    dataBytes: storage.dataBytes,
+    residentBytes: process.residentBytes,
+    store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
+    dutiesRevision: sources.duties.revision,
+    knowsProxy: true,
+    alerts: sources.alerts,
+    host: sources.host.report,
+    ...(sources.backups && { backups: sources.backups }),
+    hasLargeWrites: sources.largeWrites.wereMade,
+    certificates: sources.loaded.certificates.loaded,
+    peers: core.peers.map((peer) => ({
+      memberSlot: peer.member,
+      connected: sources.isConnected(peer.member),
+      roundTripMs: peer.roundTripMs,
+      heardMsAgo: peer.heardMsAgo,
+      decidedUpTo: peer.decidedUpTo,
+      isDiskFull: peer.isDiskFull,
+    })),
+    faults: sources.faults.map(({ faultId, remainingMs }) => ({ faultId, remainingMs })),
+  };
+}

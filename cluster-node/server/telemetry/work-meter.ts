@@ -1,0 +1,21 @@
+/** Counts the node's long work, so that a console waits for as long as it advances. */
+import type { NodeWork } from '../../shared/contract/common/node-work.ts';
+
+export class WorkMeter {
+  current: NodeWork | null = null;
+
+  /** The caller advances `done` of the result. */
+  begin(kind: NodeWork['kind'], total: number | null): NodeWork {
+    return (this.current = { kind, done: 0, total });
+  }
+}
+
+export async function* counted(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  work: Pick<NodeWork, 'done'>,
+): AsyncGenerator<Uint8Array, void, void> {
+  for await (const chunk of chunks) {
+    work.done += chunk.length;
+    yield chunk;
+  }
+}

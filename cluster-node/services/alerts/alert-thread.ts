@@ -1,0 +1,130 @@
+/** The thread that judges and sends a node's alerts. Whatever a receiver or a library does here, the node goes on. */
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parentPort, workerData } from 'node:worker_threads';
+import { singleFlight } from '../../server/process/bounded.ts';
+import { type Receiver, secretNameOf, tokenNameOf } from '../../shared/contract/services/alert-settings.ts';
+import { type AlertTest, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
+import { writeFileDurably } from '../../storage/files.ts';
+import { Alerter } from './alerter.ts';
+import type { MaySend, SendFailure } from './courier.ts';
+import { deliver } from './deliver.ts';
+import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
+import { vitalsOf } from './report.ts';
+import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+
+/** How long the results of a test can still be asked for. */
+const TEST_KEPT_MS = 60_000;
+
+export async function serveAlerts(): Promise<number> {
+  const parent = parentPort;
+  if (parent === null) throw new Error('this command runs only as a thread of a node');
+  const data = workerData as ThreadData;
+  const kept = await readFile(data.keptPath, 'utf8').catch(() => null);
+  const thread = new AlertThread(data, kept, (message) => parent.postMessage(message));
+  parent.on('message', (message: ToThread) => thread.take(message));
+  await once(parent, 'close');
+  return 0;
+}
+
+export class AlertThread {
+  readonly #data: ThreadData;
+  readonly #post: (message: FromThread) => void;
+  readonly #alerter: Alerter;
+  #configured: Omit<Configured, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
+  #keptVersion: string;
+  /** Keyed by the test's id and the receiver. */
+  readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
+
+  // A disk that hangs holds one write.
+  readonly keep = singleFlight(async () => {
+    const { version, text } = this.#alerter.kept;
+    if (version === this.#keptVersion) return;
+    await writeFileDurably(this.#data.keptPath, Buffer.from(text()));
+    this.#keptVersion = version;
+  });
+
+  constructor(data: ThreadData, kept: string | null, post: (message: FromThread) => void) {
+    this.#data = data;
+    this.#post = post;
+    this.#alerter = new Alerter({
+      cluster: data.cluster,
+      self: data.self.memberSlot,
+      kept,
+      send: (receiver, notices, maySend) =>
+        this.#send(
+          receiver,
+          notices.map((notice) => itemOf(notice, this.#sender)),
+          maySend,
+        ),
+    });
+    this.#keptVersion = this.#alerter.kept.version;
+  }
+
+  take(message: ToThread): void {
+    switch (message.kind) {
+      case 'configure':
+        this.#configured = message;
+        return this.#alerter.configure(message.settings, message.revision);
+      case 'hear':
+        return this.#alerter.hear(message.from, message.gossip, message.way);
+      case 'look':
+        return this.#look(message);
+      case 'test':
+        return void this.#test(message);
+    }
+  }
+
+  get #sender(): Sender {
+    const { cluster, self } = this.#data;
+    const { consoleUrl } = this.#configured.settings;
+    return { clusterId: cluster.clusterId, cluster: cluster.name, node: self.name, consoleUrl };
+  }
+
+  #look({ glance, members }: Extract<ToThread, { kind: 'look' }>): void {
+    const monotonicMs = performance.now();
+    const vitals = vitalsOf(glance, this.#data.electionTimeoutMs);
+    const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
+    this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
+    // On a full disk alerts go on from memory, and the next look tries again.
+    this.keep().catch(() => undefined);
+  }
+
+  async #test({ id, testId, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
+    const tests = this.#tests.get(testId) ?? this.#beginTest(testId, only);
+    const late = sleep(SEND_WITHIN_MS, { failure: 'no answer yet', cause: 'waiting' } as const, { ref: false });
+    const results = [...tests].map(async ([receiver, test]) => ({ receiver, ...(await Promise.race([test, late])) }));
+    this.#post({ kind: 'tested', id, results: await Promise.all(results) });
+  }
+
+  #beginTest(testId: string, only: string | null) {
+    const receivers = this.#configured.settings.receivers.filter(({ name }) => only === null || name === only);
+    const tests = new Map(receivers.map((receiver) => [receiver.name, this.#sendTest(receiver)]));
+    this.#tests.set(testId, tests);
+    void Promise.all(tests.values()).then(() => setTimeout(() => this.#tests.delete(testId), TEST_KEPT_MS).unref());
+    return tests;
+  }
+
+  async #sendTest(receiver: Receiver): Promise<AlertTest> {
+    if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
+      return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
+    const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
+    this.#alerter.noteTest(receiver.name, failure);
+    return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };
+  }
+
+  async #send(receiver: Receiver, items: readonly Item[], maySend?: MaySend): Promise<SendFailure | null> {
+    const { secrets, proxy } = this.#configured;
+    const [secret, token] = [secrets[secretNameOf(receiver)], secrets[tokenNameOf(receiver)]];
+    const failure = await deliver({ receiver, secret, token, proxy, items, sender: this.#sender, maySend });
+    if (failure !== null || items.length > 0)
+      this.#post({
+        kind: 'sent',
+        receiver: receiver.name,
+        subject: subjectOf(items),
+        failure: failure?.reason ?? null,
+      });
+    return failure;
+  }
+}

@@ -1,0 +1,385 @@
+import { describe, expect, test } from 'vitest';
+import { Random } from '../../shared/basics/random.ts';
+import { START_UNIX_MS, Site } from './site.under-test.ts';
+
+async function calm(...given: ConstructorParameters<typeof Site>): Promise<Site> {
+  const site = new Site(...given);
+  await site.run(20);
+  return site;
+}
+
+const lose = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.down.add(slot));
+const bringBack = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.restart(slot));
+
+describe('one problem gives one message, and one when it ends', () => {
+  test.each([
+    [3, [1, 2]],
+    [3, [2, 3]],
+    [5, [1, 3, 5]],
+  ])('of %i nodes, %j are lost', async (size, lost) => {
+    const site = await calm(size);
+    lose(site, ...lost);
+    await site.run(15);
+    expect(site.told()).toEqual(['beginning noQuorum']);
+    await site.run(200);
+    bringBack(site, ...lost);
+    await site.run(100);
+    expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum']);
+  });
+
+  test('a node that is down and the lost margin share their messages, whoever leads', async () => {
+    const site = await calm(3);
+    lose(site, 1);
+    await site.run(100);
+    site.leader = 3;
+    await site.run(100);
+    bringBack(site, 1);
+    await site.run(100);
+    expect(site.told()).toEqual(['beginning nodeSilent, beginning noMargin', 'end nodeSilent, end noMargin']);
+  });
+
+  test('a node that restarts during an alert does not send it again', async () => {
+    const site = await calm(1);
+    site.extras.set(1, { store: { bytes: 95, quotaBytes: 100 } });
+    await site.run(30);
+    site.restart(1);
+    await site.run(60);
+    site.extras.clear();
+    await site.run(30);
+    expect(site.told()).toEqual(['beginning quotaNearlyFull', 'end quotaNearlyFull']);
+  });
+
+  test('an outage that a restart of all nodes ends has lasted until then', async () => {
+    const site = await calm(3);
+    lose(site, 2, 3);
+    await site.run(300);
+    bringBack(site, 1, 2, 3);
+    await site.run(60);
+    expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum']);
+    const { sinceUnixMs, endedAtUnixMs } = site.messages[1]!.notices[0]!.alert;
+    expect(endedAtUnixMs! - sinceUnixMs).toBeCloseTo(300_000, -4);
+  });
+
+  test('nodes that see different things through a third do not undo each other', async () => {
+    const site = await calm(3);
+    site.leader = 2;
+    site.cut.add('1-3');
+    site.extras.set(3, {
+      host: [{ level: 'bad', subject: 'array md0', text: '1 of 2 disks work.', nextStep: 'Mend it.' }],
+    });
+    await site.run(300);
+    expect(site.told()).toEqual(['beginning hostBad']);
+  });
+
+  test('the alarm of a node that no longer answers is not over', async () => {
+    const site = await calm(5);
+    site.extras.set(2, { alarms: [{ kind: 'snapshotFailed', text: 'no snapshot' }] });
+    await site.run(30);
+    lose(site, 2);
+    await site.run(100);
+    expect(site.told()).toEqual(['beginning alarm', 'beginning nodeSilent']);
+  });
+
+  test.each(['logDiffers', 'logsSplit'] as const)(
+    'a node under %s is reported, and counts for no quorum',
+    async (kind) => {
+      const site = await calm(3);
+      site.extras.set(2, { alarms: [{ kind, text: 'its log differs' }] });
+      await site.run(100);
+      expect(site.told()).toEqual(['beginning alarmStopsVotes, beginning noMargin']);
+    },
+  );
+
+  test('a backup that fails is one problem, however many nodes say so', async () => {
+    const site = await calm(3);
+    const trouble = { condition: 'backupFailed', text: 'The store is down.', nextStep: 'Mend it.' } as const;
+    const backups = { lastAtUnixMs: null, lookedAtUnixMs: START_UNIX_MS, isSettled: false, trouble };
+    for (const slot of [1, 2, 3]) site.extras.set(slot, { backups });
+    await site.run(100);
+    site.extras.clear();
+    await site.run(60);
+    expect(site.told()).toEqual(['beginning backupFailed', 'end backupFailed']);
+  });
+
+  test('certificates that expire are news again, and the warning does not end', async () => {
+    const site = await calm(3);
+    site.extras.set(2, { certificatesExpireAtUnixMs: START_UNIX_MS + 80_000 });
+    await site.run(150);
+    expect(site.told()).toEqual(['beginning certificatesExpiring', 'beginning certificatesExpired']);
+  });
+});
+
+describe('nothing is sent', () => {
+  test('for restarts in turn, however long they take together', async () => {
+    const site = await calm(3);
+    for (const slot of [3, 2, 1]) {
+      lose(site, slot);
+      await site.run(40);
+      bringBack(site, slot);
+    }
+    await site.run(60);
+    expect(site.told()).toEqual([]);
+  });
+
+  test('of an outage that only a node without any network saw', async () => {
+    const site = await calm(3);
+    site.cut.add('1-2').add('1-3');
+    site.takes = (from) => from !== 1;
+    await site.run(45);
+    site.cut.clear();
+    site.takes = () => true;
+    await site.run(400);
+    expect(site.told()).toEqual([]);
+  });
+
+  test('to a new receiver of what has ended before', async () => {
+    const site = await calm(3);
+    lose(site, 2, 3);
+    await site.run(30);
+    bringBack(site, 2, 3);
+    await site.run(60);
+    site.configure({ receivers: [{ name: 'constructor', kind: 'webhook', origin: '' }] });
+    await site.run(60);
+    expect(site.told('constructor')).toEqual([]);
+  });
+});
+
+describe('a receiver that fails', () => {
+  test('from one host is told by the next', async () => {
+    const site = await calm(5);
+    site.takes = (from) => from !== 1;
+    lose(site, 3, 4, 5);
+    await site.run(29);
+    expect(site.messages.map(({ from }) => from)).toEqual([2]);
+  });
+
+  test('shows as failing, is tried rarely, and then hears of all that it has missed at once', async () => {
+    const site = await calm(3);
+    site.takes = () => false;
+    for (let outage = 0; outage < 2; outage++) {
+      lose(site, 2, 3);
+      await site.run(30);
+      bringBack(site, 2, 3);
+      await site.run(400);
+    }
+    expect(site.alerter(1).status.failures).toMatchObject([{ receiver: 'webhook', reason: 'refused' }]);
+    expect(site.attempts).toBeLessThan(50);
+    site.takes = () => true;
+    await site.run(310);
+    expect(site.told()).toEqual(['missed noQuorum']);
+    expect(site.messages[0]?.notices[0]?.alert.missedSinceUnixMs).toBeLessThan(START_UNIX_MS + 30_000);
+    expect([1, 2, 3].flatMap((slot) => site.alerter(slot).status.failures)).toEqual([]);
+  });
+
+  test('for one recipient shows as failing, and the other recipients are told once', async () => {
+    const site = await calm(3);
+    site.refusesOneRecipient = true;
+    lose(site, 2, 3);
+    await site.run(200);
+    expect(site.told()).toEqual(['beginning noQuorum']);
+    expect(site.alerter(1).status.failures).toMatchObject([{ reason: 'refused one' }]);
+  });
+
+  test('and is Alertmanager sees what it has missed fire for a minute', async () => {
+    const site = await calm(3, ['alertmanager']);
+    site.takes = () => false;
+    lose(site, 2, 3);
+    await site.run(30);
+    bringBack(site, 2, 3);
+    await site.run(60);
+    site.takes = () => true;
+    await site.run(300);
+    expect(site.told('alertmanager')).toEqual(['missed noQuorum', 'end noQuorum']);
+    expect(site.messages[1]!.atMs - site.messages[0]!.atMs).toBeGreaterThan(55_000);
+  });
+});
+
+test('Alertmanager is told again each minute, and a heartbeat is called only while clients are served', async () => {
+  const site = await calm(3, ['alertmanager', 'heartbeat']);
+  await site.run(180);
+  expect(site.told('heartbeat')).toHaveLength(4);
+  lose(site, 2, 3);
+  await site.run(200);
+  expect(site.told('heartbeat')).toHaveLength(4);
+  expect(site.told('alertmanager')).toEqual(Array.from({ length: 4 }, () => 'beginning noQuorum'));
+  bringBack(site, 2, 3);
+  const serving = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: true, stalledMs: 0 };
+  for (const slot of [1, 2, 3]) site.extras.set(slot, { serving });
+  lose(site, 1);
+  await site.run(100);
+  expect(site.told('heartbeat')).toHaveLength(4);
+  site.extras.clear();
+  await site.run(5);
+  expect(site.told('heartbeat')).toHaveLength(5);
+});
+
+describe('a silence', () => {
+  test('of a host covers its node and the margin, but no outage, and what lasts is told after it', async () => {
+    const site = await calm(3);
+    site.configure({ silences: [{ nodeId: 'n-3', untilUnixMs: START_UNIX_MS + 400_000 }] });
+    lose(site, 3);
+    await site.run(150);
+    expect(site.told()).toEqual([]);
+    expect(site.alerter(1).status.firing.map(({ isSilenced }) => isSilenced)).toEqual([true, true]);
+    lose(site, 2);
+    await site.run(30);
+    bringBack(site, 2);
+    await site.run(250);
+    expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum', 'beginning nodeSilent, beginning noMargin']);
+  });
+
+  test('comes with maintenance, and ends with it', async () => {
+    const site = await calm(3);
+    for (const slot of [1, 2]) site.extras.set(slot, { inMaintenance: 'n-3' });
+    lose(site, 3);
+    await site.run(150);
+    expect(site.told()).toEqual([]);
+    site.extras.clear();
+    await site.run(30);
+    expect(site.told()).toEqual(['beginning nodeSilent, beginning noMargin']);
+  });
+
+  test.each([0, 3])(
+    'of maintenance hides slow reboots whose turns end %i s after the node is back',
+    async (seconds) => {
+      const site = await calm(3);
+      for (const rebooted of [3, 2, 1, 3]) {
+        for (const slot of [1, 2, 3]) site.extras.set(slot, { inMaintenance: `n-${rebooted}` });
+        await site.run(2);
+        lose(site, rebooted);
+        await site.run(180);
+        bringBack(site, rebooted);
+        await site.run(seconds);
+      }
+      site.extras.clear();
+      await site.run(200);
+      expect(site.told()).toEqual([]);
+    },
+  );
+
+  test('of the cluster hides for good what begins and ends in it', async () => {
+    const site = await calm(3);
+    site.configure({ silences: [{ untilUnixMs: START_UNIX_MS + 200_000 }] });
+    lose(site, 2, 3);
+    await site.run(60);
+    bringBack(site, 2, 3);
+    await site.run(300);
+    expect(site.told()).toEqual([]);
+  });
+});
+
+test('many long alerts still fit the frame between nodes', async () => {
+  const site = await calm(9);
+  const host = Array.from(
+    { length: 6 },
+    (_, at) => ({ level: 'bad', subject: `disk ${at}`, text: '"'.repeat(600), nextStep: '' }) as const,
+  );
+  for (const { memberSlot } of site.members) site.extras.set(memberSlot, { host });
+  await site.run(12);
+  const vitals = { believedLeader: 1, hears: [], alarms: [], writePendingMs: 0, host };
+  const alerts = site
+    .alerter(1)
+    .look({ monotonicMs: site.nowMs, unixMs: START_UNIX_MS, vitals, members: site.members });
+  expect(site.alerter(1).status.firing).toHaveLength(54);
+  expect(alerts).not.toBeNull();
+  expect(Buffer.byteLength(JSON.stringify({ alerts }))).toBeLessThan(65_536);
+});
+
+const [MINUTE, HOUR] = [60_000, 3_600_000];
+const seeds = (process.env['SYNOD_ALERT_SEEDS'] ?? '1').split(',').map(Number);
+
+test.each(seeds)('a day of flapping links and failing receivers, seed %i', async (seed) => {
+  const random = new Random(seed);
+  const site = await calm(3);
+  const outages: { fromMs: number; toMs: number }[] = [];
+  let flaps = 0;
+  let failing = { untilMs: 0, from: [1] };
+  site.takes = (from) => site.nowMs >= failing.untilMs || !failing.from.includes(from);
+  const isQuiet = () =>
+    [1, 2, 3].map((slot) => site.alerter(slot).status).every((one) => one.firing.length + one.failures.length === 0);
+  const pass = async (ms: number) => {
+    for (const endMs = site.nowMs + ms; site.nowMs < endMs; ) {
+      const hadLeader = site.leader !== 0;
+      await site.step(2000);
+      if (site.leader === 0 && hadLeader) outages.push({ fromMs: site.nowMs, toMs: site.nowMs });
+      if (site.leader === 0) outages.at(-1)!.toMs = site.nowMs;
+    }
+  };
+  while (site.nowMs < 24 * HOUR) {
+    if (random.chance(0.5))
+      failing = {
+        untilMs: site.nowMs + random.between(MINUTE, 12 * MINUTE),
+        from: random.pick([[1], [1, 2], [1, 2, 3]]),
+      };
+    for (const endMs = site.nowMs + random.between(MINUTE, 8 * MINUTE); site.nowMs < endMs; flaps++) {
+      site.cut.clear();
+      for (const link of ['1-2', '1-3', '2-3']) if (random.chance(0.6)) site.cut.add(link);
+      if (random.chance(0.3)) bringBack(site, ...site.down);
+      else if (random.chance(0.15) && site.down.size < 2) lose(site, random.integer(1, 3));
+      await pass(random.pick([2000, 4000, 8000, 20_000, 40_000]));
+    }
+    site.cut.clear();
+    bringBack(site, ...site.down);
+    do await pass(MINUTE);
+    while (!isQuiet());
+    await pass(MINUTE);
+    // While nothing is wrong and nothing is owed, one look stands for many.
+    await site.step(random.between(10 * MINUTE, 2 * HOUR));
+  }
+
+  const notices = site.messages.flatMap((message) => message.notices);
+  const reported = notices.flatMap(({ alert }) =>
+    alert.key.startsWith('writesStopped') && alert.endedAtUnixMs !== null && !alert.wasCutOff
+      ? {
+          fromMs: (alert.missedSinceUnixMs ?? alert.sinceUnixMs) - START_UNIX_MS,
+          toMs: alert.endedAtUnixMs - START_UNIX_MS,
+        }
+      : [],
+  );
+  const long = outages.filter(({ fromMs, toMs }) => toMs - fromMs >= 16_000);
+  const isReported = (outage: (typeof long)[number]) =>
+    reported.some(({ fromMs, toMs }) => fromMs <= outage.toMs && toMs >= outage.fromMs);
+  expect(long.length).toBeGreaterThan(15);
+  expect(long.filter((outage) => !isReported(outage))).toEqual([]);
+  const last = new Map(notices.map(({ alert, of }) => [alert.key, of]));
+  expect([...last].filter(([, of]) => of === 'beginning')).toEqual([]);
+  // Only warnings are held down. Each long outage has messages of its own.
+  const warnings = site.messages.filter((one) =>
+    one.notices.every(({ alert }) => !alert.key.startsWith('writesStopped')),
+  );
+  const busiestHour = Math.max(
+    ...warnings.map((one) => warnings.filter(({ atMs }) => atMs >= one.atMs && atMs < one.atMs + HOUR).length),
+  );
+  expect(busiestHour).toBeLessThanOrEqual(25);
+  expect(site.messages.length).toBeLessThan(flaps / 2 + 2 * long.length);
+});
+
+describe('a node that hears no other', () => {
+  test.each([14, 16, 18, 26, 28])('pages nobody when its cable returns after %i s', async (seconds) => {
+    const site = await calm(3);
+    site.cut.add('1-3').add('2-3');
+    site.takes = (from) => from !== 3;
+    await site.run(seconds);
+    site.takes = () => true;
+    await site.run(3);
+    site.cut.clear();
+    await site.run(100);
+    expect(site.told()).toEqual([]);
+  });
+
+  test('still pages if only every second connection succeeds', async () => {
+    const site = await calm(3);
+    site.takes = () => site.attempts % 2 === 0;
+    lose(site, 1, 2);
+    await site.run(40);
+    expect(site.told()).toEqual(['beginning noQuorum']);
+  });
+
+  test('still pages through a connection that is always slow', async () => {
+    const site = await calm(3);
+    site.connectMs = 2000;
+    lose(site, 1, 2);
+    await site.run(20);
+    expect([site.told(), site.attempts]).toEqual([['beginning noQuorum'], 2]);
+  });
+});

@@ -1,0 +1,220 @@
+/**
+ * The alerts of one node, without clock or network. Each node judges the cluster from the reports that it hears, and
+ * passes on its own report and its alerts. Nodes send in the order of their member slots: one sends only what those
+ * before it have not got through. None of this needs a leader or a quorum.
+ */
+import * as z from 'zod';
+import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
+import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
+import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
+import { Board, type Moment } from './board.ts';
+import { Courier, type Send, type SendFailure } from './courier.ts';
+import { findingsOf, type Knowledge } from './findings.ts';
+import { type NamedMember, type OwnVitals, type Report, reportSchema } from './report.ts';
+
+export interface AlerterOptions extends Pick<Knowledge, 'cluster' | 'self'> {
+  readonly send: Send;
+  /** What `kept` returned in an earlier run. */
+  readonly kept: string | null;
+}
+
+export interface Look {
+  readonly monotonicMs: number;
+  readonly unixMs: number;
+  readonly vitals: OwnVitals;
+  readonly members: readonly NamedMember[];
+}
+
+/** An alert of a later release is left out. */
+const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
+const gossipSchema = z.object({ report: reportSchema, alerts: alertsSchema });
+
+export type Way = 'peerLink' | 'clientPort';
+
+const FRESH_MS = 5000;
+const FETCHED_FRESH_MS = 3000;
+/** A longer time between two looks is time in which the node stood still. */
+const LONGEST_STEP_MS = 2000;
+/** Escaped once more, it still fits the frame between nodes. */
+const GOSSIP_BYTES = 30_000;
+
+export class Alerter {
+  /** This node has a leader, and clients can write. */
+  isServed = false;
+  /** The members whose reports this node needs and does not get over its peer links. */
+  unheard: readonly number[] = [];
+  readonly #options: AlerterOptions;
+  readonly #board: Board;
+  readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number; readonly way: Way }>();
+  #settings: AlertSettings = { receivers: [], silences: [] };
+  #revision = 0;
+  /** When each node was last in maintenance. Its silence lasts until the reports from that time no longer count. */
+  readonly #inMaintenanceAtMs = new Map<string, number>();
+  #couriers: readonly Courier[] = [];
+  #now: Moment = { nowMs: 0, unixMs: 0 };
+  #lookedAtMs: number | null = null;
+  #aloneAtMs = -Infinity;
+  #isOutUnderLeader = false;
+  #led: { sinceMs: number; atMs: number } | null = null;
+
+  constructor(options: AlerterOptions) {
+    this.#options = options;
+    this.#board = new Board(parsed(alertsSchema, options.kept ?? '[]') ?? []);
+  }
+
+  configure(settings: AlertSettings, revision: number): void {
+    this.#settings = settings;
+    this.#revision = revision;
+    this.#couriers = settings.receivers.map(
+      (receiver) =>
+        this.#couriers.find((one) => JSON.stringify(one.receiver) === JSON.stringify(receiver)) ??
+        new Courier(receiver, this.#board, this.#options.send),
+    );
+  }
+
+  /** Takes what `look` has returned on another member. */
+  hear(from: number, gossip: string, way: Way = 'peerLink'): void {
+    const { report, alerts } = parsed(gossipSchema, gossip) ?? {};
+    if (report === undefined || alerts === undefined || this.#lookedAtMs === null) return;
+    this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
+    // Earlier releases say this whenever they have a leader, also one that commits nothing.
+    if (report.ledForMs > 0 && !this.#isOutUnderLeader)
+      this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
+    this.#board.merge(alerts, this.#now);
+  }
+
+  /** Call this about once a second. Returns the text for the other members. null: this node is no member. */
+  look({ monotonicMs, unixMs, vitals, members }: Look): string | null {
+    const { cluster, self } = this.#options;
+    const { receivers, afterMs = DEFAULT_ALERT_AFTER_MS } = this.#settings;
+    const passedMs = monotonicMs - (this.#lookedAtMs ?? monotonicMs);
+    const nowMs = this.#now.nowMs + Math.min(passedMs, LONGEST_STEP_MS);
+    this.#lookedAtMs = monotonicMs;
+    // A node that stood still is no witness of that time.
+    if (passedMs > LONGEST_STEP_MS) this.#led = null;
+    this.#now = { nowMs, unixMs };
+    if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
+    if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
+    const peers = [...this.#heard]
+      .filter(([slot, { atMs, way }]) =>
+        way === 'clientPort'
+          ? nowMs - atMs <= FETCHED_FRESH_MS
+          : nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot),
+      )
+      .map(([slot, { report }]) => [slot, report] as const);
+    const reports = new Map<number, OwnVitals>([[self, vitals], ...peers]);
+    const findings = findingsOf({
+      cluster,
+      self,
+      members,
+      reports,
+      hasStoodStill: passedMs > 2 * LONGEST_STEP_MS,
+      atUnixMs: unixMs,
+    });
+    this.isServed = findings.isServed && vitals.believedLeader !== 0;
+    this.#isOutUnderLeader = vitals.believedLeader !== 0 && !findings.isServed;
+    const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
+    this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
+    const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
+    this.#board.take({ ...turn, findings, self, receivers: receivers.map(({ name }) => name) });
+    if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
+    const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= LONGEST_STEP_MS;
+    // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.
+    const isBehind =
+      hasRejoined || nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
+    // Nodes that serve do not fetch the report of one that is cut off, so it goes last.
+    const isLast = findings.isServed && !this.isServed && peers.some(([slot]) => !vitals.hears.includes(slot));
+    const before = peers.filter(([slot, { revision }]) => (slot < self || isLast) && revision === this.#revision);
+    // Nodes that are heard only through others get the alerts too, and take their turns.
+    const beyond = new Set(
+      peers.flatMap(([, { hears }]) =>
+        hears.filter((slot) => slot < self && !reports.has(slot) && !vitals.hears.includes(slot)),
+      ),
+    );
+    for (const courier of isBehind ? [] : this.#couriers) {
+      const { name, kind } = courier.receiver;
+      const isOut = ({ failing, believedLeader }: Report) =>
+        failing.includes(name) || (kind === 'heartbeat' && believedLeader === 0);
+      courier.tick({
+        ...turn,
+        isAlone: others.length > 0 && peers.length === 0,
+        rank: before.length + beyond.size,
+        isPeerSending: peers.some(([, { sending }]) => sending?.includes(name)),
+        isFirst: before.every(([, report]) => isOut(report)),
+      });
+    }
+    const failing = this.status.failures.map(({ receiver }) => receiver);
+    const sending = this.#couriers.filter((one) => one.isSendingNews).map(({ receiver }) => receiver.name);
+    const ledForMs = this.#ledForMs(this.isServed, afterMs);
+    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing, sending }, this.#board.alerts);
+  }
+
+  get status(): AlertStatus {
+    const silences = this.#silences();
+    return {
+      firing: this.#board.alerts
+        .filter(({ endedAtUnixMs }) => endedAtUnixMs === null)
+        .map((alert) => {
+          const { key, title, sinceUnixMs } = alert;
+          return {
+            key,
+            title,
+            sinceUnixMs,
+            level: conditionOf(alert).level,
+            isSilenced: isSilenced(alert, silences),
+            ...(alert.recurredAtUnixMs !== undefined && { isRecurring: true }),
+          };
+        }),
+      failures: this.#couriers.flatMap(({ receiver, failure }) =>
+        failure ? { receiver: receiver.name, ...failure } : [],
+      ),
+    };
+  }
+
+  /** What must survive a restart. `version` changes only when that is worth a write. */
+  get kept(): { readonly version: string; readonly text: () => string } {
+    const { alerts } = this.#board;
+    const facts = alerts.map(({ key, round, endedAtUnixMs, audience, told }) => [
+      key,
+      round,
+      endedAtUnixMs,
+      audience,
+      told,
+    ]);
+    return { version: JSON.stringify(facts), text: () => JSON.stringify(alerts) };
+  }
+
+  noteTest(receiver: string, failure: SendFailure | null): void {
+    this.#couriers.find((one) => one.receiver.name === receiver)?.noteOutcome(failure, this.#now.unixMs);
+  }
+
+  #silences() {
+    const set = this.#settings.silences.filter(({ untilUnixMs }) => untilUnixMs > this.#now.unixMs);
+    const maintained = [...this.#inMaintenanceAtMs].filter(([, atMs]) => this.#now.nowMs - atMs <= FRESH_MS);
+    return [...set, ...maintained.map(([nodeId]) => ({ nodeId, untilUnixMs: Infinity }))];
+  }
+
+  /** An election does not count. */
+  #ledForMs(isServed: boolean, afterMs: number): number {
+    const { nowMs } = this.#now;
+    if (!isServed) return 0;
+    const sinceMs = this.#led !== null && nowMs - this.#led.atMs <= afterMs / 3 ? this.#led.sinceMs : nowMs;
+    this.#led = { sinceMs, atMs: nowMs };
+    return nowMs - sinceMs;
+  }
+}
+
+/** Leaves out the least urgent alerts if they do not fit. null: not even the report does. */
+function gossipOf(report: Report, alerts: readonly Alert[]): string | null {
+  const text = JSON.stringify({ report, alerts });
+  if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;
+  return alerts.length === 0 ? null : gossipOf(report, alerts.slice(0, Math.floor(alerts.length * 0.8)));
+}
+
+function parsed<T>(schema: z.ZodType<T>, text: string): T | null {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,247 @@
+/** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
+import type { Silence } from '../../shared/contract/services/alert-settings.ts';
+import { isOutage } from '../../shared/contract/common/conditions.ts';
+import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
+import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../../shared/judgement/recurrence.ts';
+import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
+import type { Findings, PlacedTrouble } from './findings.ts';
+import { PrevailingOutage } from './prevailing-outage.ts';
+import { LONGEST_TEXT } from './report.ts';
+
+/** `nowMs` is monotonic, and leaves out time in which the node stood still. */
+export interface Moment {
+  readonly nowMs: number;
+  readonly unixMs: number;
+}
+
+export interface BoardLook extends Moment {
+  readonly findings: Findings;
+  readonly self: number;
+  readonly afterMs: number;
+  readonly receivers: readonly string[];
+  /** Those in force now. */
+  readonly silences: readonly Silence[];
+}
+
+/** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends a warning. */
+const RELAPSE_MS = 3_600_000;
+const LONGEST_QUIET_MS = 900_000;
+/** An alert is kept so long after its end, to correct a node that was away. */
+const KEPT_MS = 7 * 86_400_000;
+const MOST_ALERTS = 128;
+
+export class Board {
+  readonly #alerts = new Map<string, Alert>();
+  /** When each alert was last seen by any node, as far as this one has heard. */
+  readonly #sighted = new Map<string, Moment>();
+  /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
+  readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
+  readonly #recurrences = new Recurrences<PlacedTrouble>();
+  readonly #outage = new PrevailingOutage();
+  #seen: ReadonlySet<string> = new Set();
+
+  /** `kept`: from an earlier run. Those that are open count as seen until the first look. */
+  constructor(kept: readonly Alert[]) {
+    for (const alert of kept) this.#alerts.set(alert.key, alert);
+  }
+
+  get alerts(): Alert[] {
+    return [...this.#alerts.values()].sort(byUrgency);
+  }
+
+  /** Whether this node saw the problem itself at its last look. */
+  sees({ key }: Alert): boolean {
+    return this.#seen.has(key);
+  }
+
+  merge(theirs: readonly Alert[], now: Moment): void {
+    for (const other of theirs) {
+      const own = this.#alerts.get(other.key);
+      const alert = own === undefined ? other : merged(own, other);
+      if (alert.round !== own?.round || alert.sightings > own.sightings) this.#sighted.set(alert.key, now);
+      this.#alerts.set(alert.key, alert);
+    }
+  }
+
+  take(look: BoardLook): void {
+    const found = new Map(this.#outage.take(look.findings.found).map((trouble) => [this.#keyOf(trouble), trouble]));
+    const present = new Set(look.findings.found.map(suspectOf));
+    for (const [key, suspicion] of this.#suspected)
+      if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
+    // The margin comes last, because it is reported with the node that is missing.
+    const inOrder = [...found].toSorted(
+      ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
+    );
+    for (const [key, trouble] of inOrder) this.#see(key, trouble, look);
+    for (const recurrence of this.#recurrences.take(look.findings.found, look.nowMs, look.afterMs)) {
+      const key = this.#keyOf(recurrence.trouble);
+      if (this.#seeRecurring(key, recurrence, look)) found.set(key, recurrence.trouble);
+    }
+    this.#seen = new Set(found.keys());
+    for (const alert of this.#alerts.values()) {
+      if (alert.endedAtUnixMs !== null) continue;
+      // An alert stays open for a while after its problem. A silence that ends in that time has still covered it.
+      const audience = found.has(alert.key) && !isSilenced(alert, look.silences) ? look.receivers : alert.audience;
+      const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, look);
+      this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
+    }
+    this.#prune(look);
+  }
+
+  /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */
+  retractOutage(self: number, ledSinceUnixMs: number, now: Moment): void {
+    this.#recurrences.retractOutages(now.nowMs - (now.unixMs - ledSinceUnixMs));
+    for (const alert of this.#alerts.values()) {
+      const isOfQuorum = alert.condition === 'noQuorum' || alert.condition === 'noLeader';
+      const isOwn = alert.openedBy === self && alert.missedSinceUnixMs === null;
+      if (isOfQuorum && isOwn && alert.endedAtUnixMs === null && ledSinceUnixMs < alert.sinceUnixMs)
+        this.#alerts.set(alert.key, { ...alert, wasCutOff: true, endedAtUnixMs: now.unixMs });
+    }
+  }
+
+  /** `sent`: the alert as it was when it was sent. */
+  noteTold(sent: Alert, receiver: string, { of, unixMs }: { of: 'beginning' | 'end'; unixMs: number }): void {
+    const alert = this.#alerts.get(sent.key);
+    if (alert === undefined) return;
+    const atUnixMs = Math.max(unixMs, (toldTo(alert, receiver)?.atUnixMs ?? 0) + 1);
+    this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: { round: sent.round, of, atUnixMs } } });
+  }
+
+  /** An outage keeps its one alert when it changes its kind. */
+  #keyOf(trouble: PlacedTrouble): string {
+    const isOpenOutage = (alert: Alert) => alert.endedAtUnixMs === null && isOutage(conditionOf(alert));
+    const open = isOutage(trouble) ? this.alerts.find(isOpenOutage) : undefined;
+    return open?.key ?? ownKeyOf(trouble);
+  }
+
+  #see(key: string, trouble: PlacedTrouble, look: BoardLook): void {
+    const known = this.#alerts.get(key);
+    if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
+      // An outage that ends with an election is remembered for its lost quorum.
+      const wasWorse =
+        (!isOutage(trouble) || trouble.condition === 'noLeader') &&
+        conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
+      // Receivers know it by the kind of its condition, so that stays.
+      const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
+      this.#sight(wasWorse ? known : { ...known, ...wordsOf(trouble), ...kept }, look);
+      this.#suspected.delete(suspectOf(trouble));
+      this.#recurrences.forget(trouble);
+      return;
+    }
+    const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, look.afterMs / 2) : 0;
+    const since = { nowMs: look.nowMs - lastedMs, unixMs: look.unixMs - lastedMs };
+    const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { since, lead: 0 };
+    // Time in which the problem was there must not keep it suspected for long after it is gone.
+    suspicion.lead = Math.min(suspicion.lead + 1, 4);
+    this.#suspected.set(suspectOf(trouble), suspicion);
+    if (!this.#isRipe(trouble, look.nowMs - suspicion.since.nowMs, look.afterMs)) return;
+    this.#suspected.delete(suspectOf(trouble));
+    // A lasting spell is news, also while an alert about short ones is open.
+    this.#open(trouble, suspicion.since.unixMs, look);
+  }
+
+  /** Returns whether an alert stands for it. */
+  #seeRecurring(key: string, { trouble, beganMsAgo, seenMsAgo }: Recurrence<PlacedTrouble>, look: BoardLook): boolean {
+    const known = this.#alerts.get(key);
+    const isOpen = known?.endedAtUnixMs === null;
+    // A spell that is still there may become a lasting one, with an alert of its own.
+    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= LONGEST_LOOK_MS;
+    if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
+    const alert = isOpen ? known : this.#open(trouble, look.unixMs - beganMsAgo, look);
+    this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: look.unixMs - seenMsAgo }, look);
+    return true;
+  }
+
+  #sight(alert: Alert, now: Moment): void {
+    this.#alerts.set(alert.key, { ...alert, sightings: alert.sightings + 1 });
+    this.#sighted.set(alert.key, momentOf(now));
+  }
+
+  #open(trouble: PlacedTrouble, sinceUnixMs: number, look: BoardLook): Alert {
+    const key = ownKeyOf(trouble);
+    const known = this.#alerts.get(key);
+    const unheard = known?.audience.filter((receiver) => owed(known, receiver) === 'missed') ?? [];
+    const isRelapse = known !== undefined && sinceUnixMs - (known.endedAtUnixMs ?? 0) < RELAPSE_MS;
+    const alert = {
+      key,
+      ...wordsOf(trouble),
+      round: (known?.round ?? 0) + 1,
+      sightings: 0,
+      openedBy: look.self,
+      sinceUnixMs,
+      endedAtUnixMs: null,
+      relapses: isRelapse ? known.relapses + 1 : 0,
+      missedSinceUnixMs: known && unheard.length > 0 ? (known.missedSinceUnixMs ?? known.sinceUnixMs) : null,
+      wasCutOff: false,
+      audience: unheard,
+      told: known?.told ?? {},
+    };
+    this.#sighted.set(key, momentOf(look));
+    this.#alerts.set(key, alert);
+    return alert;
+  }
+
+  #isRipe({ kind, condition, nodeIds }: PlacedTrouble, lastedMs: number, afterMs: number): boolean {
+    const isAboutMissing = (alert: Alert) =>
+      alert.endedAtUnixMs === null &&
+      (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
+    if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
+    return lastedMs >= ripeAfterMs({ condition }, afterMs);
+  }
+
+  /** null: it stays open. */
+  #endOf(alert: Alert, { findings, afterMs, ...now }: BoardLook): number | null {
+    const sighted = this.#sighted.get(alert.key);
+    // A warning that has come true is not over.
+    const isWorse = this.#seen.has(alert.key.replace(/warn$/, 'bad'));
+    if (sighted === undefined || isWorse || findings.isUnknown({ ...alert, kind: conditionOf(alert).kind })) {
+      this.#sighted.set(alert.key, momentOf(now));
+      return null;
+    }
+    // An outage that is held open would swallow the next one.
+    const relapses = isOutage(conditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
+    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, LONGEST_QUIET_MS));
+    return now.nowMs - sighted.nowMs >= quietMs
+      ? Math.max(alert.recurredAtUnixMs ?? sighted.unixMs, alert.sinceUnixMs)
+      : null;
+  }
+
+  #prune({ unixMs, receivers }: BoardLook): void {
+    for (const [at, alert] of this.alerts.entries()) {
+      if (at >= MOST_ALERTS || unixMs - (alert.endedAtUnixMs ?? unixMs) > KEPT_MS) {
+        this.#alerts.delete(alert.key);
+        this.#sighted.delete(alert.key);
+      } else if (Object.keys(alert.told).some((receiver) => !receivers.includes(receiver))) {
+        const told = Object.entries(alert.told).filter(([receiver]) => receivers.includes(receiver));
+        this.#alerts.set(alert.key, { ...alert, told: Object.fromEntries(told) });
+      }
+    }
+  }
+}
+
+function ownKeyOf({ key, level }: PlacedTrouble): string {
+  return `${key}/${level}`;
+}
+
+/** The kinds of outages count towards one wait. */
+function suspectOf(trouble: PlacedTrouble): string {
+  return isOutage(trouble) ? 'outage' : ownKeyOf(trouble);
+}
+
+function momentOf({ nowMs, unixMs }: Moment): Moment {
+  return { nowMs, unixMs };
+}
+
+function wordsOf({ condition, title, past, text, where, nodeIds, cause }: PlacedTrouble) {
+  const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
+  return {
+    condition: conditions[condition].formerly ?? condition,
+    finding: condition,
+    cause,
+    title,
+    pastTitle: past.title,
+    ...short,
+    nodeIds: [...nodeIds],
+  };
+}

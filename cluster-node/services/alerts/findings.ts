@@ -1,0 +1,174 @@
+/** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
+import { stops } from '../../shared/contract/common/alarms.ts';
+import { backupTroubleIn } from '../../shared/contract/services/backups.ts';
+import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
+import { isMajority } from '../../shared/contract/cluster/configuration.ts';
+import { listed } from '../../shared/contract/common/wording.ts';
+import { nameIn } from '../../shared/judgement/condition.ts';
+import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
+import { causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
+import { type ConditionName, conditions, judge, type Verdict } from '../../shared/judgement/judge.ts';
+import { type Trouble, troublesOf } from '../../shared/judgement/trouble.ts';
+import type { NamedMember, OwnVitals } from './report.ts';
+
+export interface Knowledge {
+  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly self: number;
+  readonly members: readonly NamedMember[];
+  /** The own one among them. Nodes of earlier releases send none. */
+  readonly reports: ReadonlyMap<number, OwnVitals>;
+  /** This node's process has just stood still. */
+  readonly hasStoodStill: boolean;
+  readonly atUnixMs: number;
+}
+
+export interface PlacedTrouble extends Trouble {
+  /** The nodes that it is about. Empty: the whole cluster. */
+  readonly nodeIds: readonly string[];
+  /** Names and addresses of those nodes, or for an outage, who hears whom. */
+  readonly where: string;
+  readonly cause?: ConditionName | undefined;
+}
+
+export interface Findings {
+  readonly found: readonly PlacedTrouble[];
+  /** Clients can write, at this node or at others. */
+  readonly isServed: boolean;
+  /** Whether this node cannot tell now. Such an alert stays as it is. */
+  readonly isUnknown: (alert: { readonly kind: IncidentKind; readonly nodeIds: readonly string[] }) => boolean;
+}
+
+/** Only a quorum can tell. */
+const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 'clientsImpaired']);
+/** A leader that has waited this long for a commit has not shown that an outage is over. */
+const UNPROVEN_MS = 1500;
+
+export function findingsOf(known: Knowledge): Findings {
+  const { members, reports } = known;
+  const verdict = judge(reportedEvidence(known));
+  const { hasQuorum } = verdict.situation.quorum;
+  const isStalled = verdict.findings[0]?.condition === 'notCommitting';
+  // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
+  const findings = verdict.findings.filter(
+    ({ condition }) =>
+      (hasQuorum && !isStalled) || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
+  );
+  const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
+  const isUnproven =
+    hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
+  return {
+    found: troublesOf({ ...verdict, findings }).map((trouble) => placed(trouble, verdict, known)),
+    isServed: hasQuorum === true && verdict.level !== 'bad',
+    isUnknown: (alert) =>
+      isOutage(alert)
+        ? isUnproven
+        : underLeader.has(alert.kind)
+          ? !hasQuorum || isStalled
+          : alert.nodeIds.some(isUnheard),
+  };
+}
+
+export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
+  const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
+  const all = [...reports.values()];
+  const nodes = members.map(({ memberSlot, nodeId, name }): NodeEvidence => {
+    const vitals = reports.get(memberSlot);
+    // A node knows hosts only by their nodes.
+    const hostId = nodeId;
+    if (!vitals)
+      return { memberSlot, nodeId, name, hostId, report: null, absence: 'unreachable', isDiskHanging: false };
+    // Reports are up to a second old and have no ballot, so one that names another leader is taken to be outdated.
+    const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
+    const { hears, alarms, serving = null, store, host } = vitals;
+    const votes = !stops(alarms, 'votes');
+    const reachesQuorum = isMajority(
+      voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length,
+      voters.length,
+    );
+    return {
+      memberSlot,
+      nodeId,
+      name,
+      hostId,
+      report: {
+        believedLeader,
+        leaderBallot: 0,
+        reachesQuorum,
+        hears,
+        doubts: [],
+        votes,
+        alarms,
+        serving,
+        store,
+        host,
+      },
+      absence: null,
+      isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
+      slowSyncMs: vitals.slowSyncMs,
+      isHostBusy: vitals.isHostBusy,
+      hasStoodStill: hasStoodStill && memberSlot === self,
+    };
+  });
+  return {
+    cluster,
+    atUnixMs,
+    voters,
+    nodes,
+    certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity)),
+    faults: members.filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault).map(({ name }) => `at ${name}`),
+    backupTrouble: backupTroubleIn(all.flatMap(({ backups }) => backups ?? [])),
+  };
+}
+
+function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTrouble {
+  const { members, self } = known;
+  const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
+  if (about) return { ...trouble, nodeIds: [about.nodeId], where: placeOf(about) };
+  const alone = trouble.condition === 'noQuorum' && asAlone(verdict, known);
+  if (alone) return { ...trouble, ...alone, title: `${trouble.title}, or a node is cut off` };
+  const { quorum, nodes } = verdict.situation;
+  const present = quorum.leader
+    ? [...quorum.working, ...quorum.vouchedFor]
+    : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
+  const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
+  const namesMissing = missing.length > 0 && (trouble.kind === 'noMargin' || trouble.condition === 'noQuorum');
+  return {
+    ...trouble,
+    ...((isOutage(trouble) || trouble.kind === 'clientsImpaired') && explained(trouble, verdict)),
+    nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
+    where: namesMissing ? `${listed(missing.map(placeOf))}, as seen from ${nameIn({ nodes })(self)}` : '',
+  };
+}
+
+/** A node that hears nobody cannot tell whose fault that is, so it blames nobody. */
+function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
+  const own = members.find(({ memberSlot }) => memberSlot === self);
+  const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
+  if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
+  const text = `${own.name} hears no other node, and accepts no writes. It cannot tell whether they are down or the network fails.`;
+  return {
+    text: [text, ...circumstancesIn(verdict)].join(' '),
+    cause: 'nodeIsolated',
+    nodeIds: [],
+    where: placeOf(own),
+  } as const;
+}
+
+function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause'> {
+  const cause = causeOf(verdict);
+  const sentences = [text, ...(cause === null ? [] : [`Main cause: ${cause}.`]), ...circumstancesIn(verdict)];
+  return { text: sentences.join(' '), cause: mainCauseOf(verdict)?.condition };
+}
+
+/** What a console shows beside an outage, and what has no alert of its own. */
+function circumstancesIn({ findings }: Verdict): string[] {
+  const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
+  return [
+    ...findings.filter(({ condition }) => condition === 'faultInjected').map(({ text }) => text[0]),
+    ...(busy.length > 0 ? [`CPU is short at ${listed(busy)}.`] : []),
+  ];
+}
+
+function placeOf({ name, address }: NamedMember): string {
+  return `${name} (${address})`;
+}

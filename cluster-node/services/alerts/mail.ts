@@ -1,0 +1,152 @@
+/** Sends one mail in plain text. */
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import SMTPConnection from 'nodemailer/lib/smtp-connection';
+import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
+import { type DeliveryCause, SEND_WITHIN_MS } from '../../shared/contract/services/alerts.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
+import { type SendFailure, undelivered } from './courier.ts';
+import { fullHostName, greetingName } from './greeting-name.ts';
+
+interface Mail {
+  readonly id: string;
+  readonly password: string | undefined;
+  /** Mails about one problem share it, so mailboxes and ticket systems keep them together. */
+  readonly thread?: string | undefined;
+  readonly subject: string;
+  readonly text: string;
+  /** What it throws ends the attempt before anything is sent. */
+  readonly onConnected: () => void;
+}
+
+type MailError = Error & {
+  code?: string | undefined;
+  originalCode?: string | undefined;
+  recipient?: string | undefined;
+  command?: string | undefined;
+  response?: string | undefined;
+  responseCode?: number | undefined;
+};
+
+/** RFC 5321, 4.5.3.2. A client that gives up earlier on the confirmation sends the mail twice. */
+const GREETING_MS = 300_000;
+const ANSWER_MS = 600_000;
+const QUIT_MS = 5000;
+const LONGEST_REASON = 160;
+
+/** What each of the library's codes means when the server has answered. */
+const refusals: Readonly<Record<string, readonly [DeliveryCause, string]>> = {
+  EAUTH: ['mailLogin', 'it refused the login'],
+  EENVELOPE: ['mailAddresses', 'it refused the sender or the recipients'],
+  EMESSAGE: ['unknown', 'it refused the message'],
+  ETLS: ['notTls', 'it does not offer STARTTLS'],
+};
+
+/** Resolves with why the conversation failed, or null. Rejects without a connection, and when the signal ends it. */
+export async function sendMail(receiver: MailReceiver, mail: Mail, signal: AbortSignal): Promise<SendFailure | null> {
+  const { host, port, tls, ca, user, from, to } = receiver;
+  const name = await fullHostName();
+  const socket = await connectTo(receiver, signal);
+  try {
+    mail.onConnected();
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+  const smtp = new SMTPConnection({
+    connection: socket,
+    host,
+    port,
+    name: greetingName(name, socket.localAddress ?? ''),
+    secure: tls === 'implicit',
+    requireTLS: tls === 'starttls',
+    ignoreTLS: tls === 'none',
+    tls: { ca, host },
+    // For the library, connecting includes the greeting and STARTTLS.
+    connectionTimeout: GREETING_MS + ANSWER_MS,
+    greetingTimeout: GREETING_MS,
+    socketTimeout: ANSWER_MS,
+  });
+  const { promise, resolve, reject } = Promise.withResolvers<readonly MailError[]>();
+  const send = () =>
+    smtp.send({ from, to }, composed(receiver, mail), (error, sent) =>
+      error ? reject(error) : resolve(sent?.rejectedErrors ?? []),
+    );
+  socket.on('error', reject);
+  smtp.on('error', reject).on('end', () => reject(new OutboundError('closed', 'it closed the connection')));
+  smtp.connect((error) => {
+    if (error) reject(error);
+    else if (user === undefined) send();
+    else smtp.login({ user, pass: mail.password }, (refusal) => (refusal ? reject(refusal) : send()));
+  });
+  try {
+    const refused = await promise;
+    smtp.quit();
+    setTimeout(() => socket.destroy(), QUIT_MS).unref();
+    const deferred = refused.flatMap(({ recipient, responseCode = 500 }) => (responseCode < 500 && recipient) || []);
+    const named = refused.map(({ recipient, responseCode }) => `${recipient} (SMTP ${responseCode})`);
+    const reason = `it refused ${named.join(', ')}`.slice(0, LONGEST_REASON);
+    return refused.length === 0
+      ? null
+      : { kind: 'partial', cause: 'mailAddresses', reason, ...(deferred.length > 0 && { deferred }) };
+  } catch (error) {
+    smtp.close();
+    socket.destroy();
+    signal.throwIfAborted();
+    return failureOf(error as MailError);
+  }
+}
+
+/** The library would ask name servers by itself. A host without a way to the server soon leaves the mail to the next. */
+async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
+  const socket = connect({ host, port, signal });
+  const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_WITHIN_MS)}`);
+  const timer = setTimeout(() => socket.destroy(late), SEND_WITHIN_MS);
+  await once(socket, 'connect').finally(() => clearTimeout(timer));
+  return socket;
+}
+
+function failureOf(error: MailError): SendFailure {
+  const { code = '', originalCode, command, response, responseCode } = error;
+  if (response !== undefined) {
+    const other =
+      command === 'EHLO' || command === 'HELO' ? 'it refused the greeting' : 'its answer is not the expected one';
+    const [cause, words] = refusals[code] ?? ['unknown', other];
+    return undelivered(
+      responseCode === 530 ? 'mailLogin' : cause,
+      responseCode ? `${words} (SMTP ${responseCode})` : words,
+    );
+  }
+  if (code === 'ETIMEDOUT') return undelivered('silent', `no answer for ${formatDuration(GREETING_MS)} or more`);
+  if (code === 'ECONNECTION') return undelivered('closed', 'it closed the connection');
+  const { kind, message } = outboundErrorOf(originalCode === undefined ? error : { code: originalCode });
+  return undelivered(kind, message);
+}
+
+/** RFC 2047. Nine characters always fit into an encoded word. */
+export function headerText(text: string): string {
+  const line = text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, '?');
+  if (!/[^ -~]|=\?/.test(line)) return line;
+  const words = (line.match(/.{1,9}/gu) ?? []).map((part) => `=?UTF-8?B?${Buffer.from(part).toString('base64')}?=`);
+  return words.join('\r\n ');
+}
+
+function composed({ from, to }: MailReceiver, { id, thread, subject, text }: Mail): string {
+  const body = Buffer.from(`${text}\n`.replaceAll('\n', '\r\n')).toString('base64');
+  return [
+    `From: Synod <${from}>`,
+    `To: ${to.join(',\r\n ')}`,
+    `Subject: ${headerText(subject.slice(0, 900))}`,
+    `Date: ${new Date().toUTCString().replace('GMT', '+0000')}`,
+    `Message-ID: <${id}@${from.split('@').at(-1)}>`,
+    ...(thread ? ['In-Reply-To', 'References'].map((name) => `${name}: <${thread}@${from.split('@').at(-1)}>`) : []),
+    'Auto-Submitted: auto-generated',
+    'MIME-Version: 1.0',
+    'Content-Type: text/plain; charset=utf-8',
+    'Content-Transfer-Encoding: base64',
+    '',
+    ...(body.match(/.{1,76}/g) ?? []),
+    '',
+  ].join('\r\n');
+}

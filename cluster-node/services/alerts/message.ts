@@ -1,0 +1,184 @@
+/** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
+import { createHash } from 'node:crypto';
+import { isOutage } from '../../shared/contract/common/conditions.ts';
+import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
+import type { Condition } from '../../shared/judgement/condition.ts';
+import { conditions } from '../../shared/judgement/judge.ts';
+import { conditionOf } from './alert.ts';
+import type { Notice } from './courier.ts';
+
+export interface Sender {
+  readonly clusterId: string;
+  readonly cluster: string;
+  readonly node: string;
+  readonly consoleUrl: string | undefined;
+}
+
+/** One alert in a message. */
+export interface Item {
+  readonly isFiring: boolean;
+  /** The receiver has never heard of it, and it has ended. */
+  readonly isMissed: boolean;
+  /** The same from every node, and from the beginning to the end. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly summary: string;
+  readonly lines: readonly string[];
+  readonly sinceUnixMs: number;
+  readonly endedAtUnixMs: number | null;
+}
+
+const ZERO_WIDTH_SPACE = '\u200b';
+const DESKTOP = 'synod://console';
+/** Alertmanager ends an alert that was not repeated for so long. */
+const VALID_MS = 900_000;
+/** How Alertmanager writes that there is no time. */
+const NO_TIME = '0001-01-01T00:00:00Z';
+
+const UNNAMED = { nodes: 'the node', hosts: 'the host', ports: 'for clients' };
+
+function adviceOf({ alertAdvice, advice }: Condition): string | undefined {
+  return alertAdvice ?? advice?.(UNNAMED);
+}
+
+export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
+  const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
+  const { kind, level } = conditionOf(alert);
+  const row = conditions[alert.finding ?? alert.condition];
+  const [todo, runbook] = [(alert.cause && adviceOf(conditions[alert.cause])) ?? adviceOf(row), row.runbook];
+  const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
+  const lines =
+    endedAtUnixMs === null
+      ? [
+          text,
+          where && `Where: ${where}`,
+          `Since: ${timeOf(sinceUnixMs)}`,
+          missed,
+          todo ? `What to do: ${todo}${runbook ? ` See: synod runbook ${runbook}` : ''}` : '',
+        ]
+      : [
+          wasCutOff ? 'It was no outage: one node was cut off, and the others kept their quorum.' : '',
+          of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
+          where && `Where: ${where}`,
+          `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roughly(endedAtUnixMs - sinceUnixMs))})`,
+          missed,
+        ];
+  return {
+    isFiring: endedAtUnixMs === null,
+    isMissed: of === 'missed',
+    labels: {
+      alertname: `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
+      severity: isOutage({ kind }) ? 'critical' : 'warning',
+      cluster,
+      cluster_id: clusterId,
+      subject: key.slice(kind.length + 1, -level.length - 1),
+    },
+    summary: endedAtUnixMs === null ? alert.title : alert.pastTitle,
+    lines: lines.filter((line) => line !== ''),
+    sinceUnixMs,
+    endedAtUnixMs,
+  };
+}
+
+export function testItem({ cluster, clusterId, node }: Sender, unixMs: number): Item {
+  return {
+    isFiring: true,
+    isMissed: false,
+    labels: { alertname: 'SynodTest', severity: 'info', cluster, cluster_id: clusterId, subject: node },
+    summary: `A test from ${node} of ${cluster}`,
+    lines: ['This node can send alerts here. There is nothing to do.'],
+    sinceUnixMs: unixMs,
+    endedAtUnixMs: null,
+  };
+}
+
+export function subjectOf(items: readonly Item[]): string {
+  const [first = ''] = items.map(headlineOf);
+  return items.length > 1 ? `${first} (and ${items.length - 1} more)` : first;
+}
+
+export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): string {
+  const paragraphs = items.map((item) => [headlineOf(item), ...item.lines].join('\n'));
+  if (leftOut > 0) paragraphs.push(`And ${leftOut} more.`);
+  return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
+}
+
+/** Clients choose names that reach alerts. This breaks what a chat tool would make a mention or a link of. */
+export function forChat(item: Item): Item {
+  const inert = (text: string) =>
+    text
+      .replaceAll('<', '‹')
+      .replaceAll(
+        /@|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)|[\p{L}\d](?=\.\p{L}{2})/giu,
+        `$&${ZERO_WIDTH_SPACE}`,
+      );
+  return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };
+}
+
+/** The same from every node, from the beginning to the end, and for each kind of outage, of which nodes may see different ones. */
+export function fingerprintOf({ labels }: Item): string {
+  const identity = labels['severity'] === 'critical' ? { ...labels, alertname: 'SynodWritesStopped' } : labels;
+  return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16);
+}
+
+/** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
+export function messageIdOf(items: readonly Item[], receiver: string): string {
+  const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
+  return createHash('sha256')
+    .update(JSON.stringify([receiver, facts]))
+    .digest('hex')
+    .slice(0, 32);
+}
+
+/** For POST /api/v2/alerts. An alert that was missed fires, because Alertmanager tells nobody of a mere end. */
+export function alertmanagerBody(items: readonly Item[], sender: Sender, unixMs: number) {
+  return items.map((item) => ({
+    ...commonOf(item, sender),
+    endsAt: new Date(item.isMissed ? unixMs + VALID_MS : (item.endedAtUnixMs ?? unixMs + VALID_MS)).toISOString(),
+  }));
+}
+
+/** Version 4 of the body that Alertmanager sends to webhooks, and `text` for chat tools. */
+export function webhookBody(items: readonly Item[], sender: Sender, receiver: string) {
+  const alerts = items.map((item) => ({
+    status: item.isFiring ? 'firing' : 'resolved',
+    ...commonOf(item, sender),
+    endsAt: item.endedAtUnixMs === null ? NO_TIME : new Date(item.endedAtUnixMs).toISOString(),
+    fingerprint: fingerprintOf(item),
+  }));
+  return {
+    version: '4',
+    groupKey: `{}:{cluster="${sender.cluster}"}`,
+    truncatedAlerts: 0,
+    status: items.some(({ isFiring }) => isFiring) ? 'firing' : 'resolved',
+    receiver,
+    groupLabels: { cluster: sender.cluster },
+    commonLabels: sharedBy(alerts.map(({ labels }) => labels)),
+    commonAnnotations: sharedBy(alerts.map(({ annotations }) => annotations)),
+    externalURL: linkOf(sender),
+    alerts,
+    text: textOf(items.map(forChat), sender),
+  };
+}
+
+function commonOf({ labels, summary, lines, sinceUnixMs }: Item, sender: Sender) {
+  const annotations = { summary, description: lines.join('\n') };
+  return { labels, annotations, startsAt: new Date(sinceUnixMs).toISOString(), generatorURL: linkOf(sender) };
+}
+
+function sharedBy([first = {}, ...others]: readonly Readonly<Record<string, string>>[]): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(first).filter(([name, value]) => others.every((one) => one[name] === value)),
+  );
+}
+
+function headlineOf({ isFiring, summary }: Item): string {
+  return `[${isFiring ? 'FIRING' : 'RESOLVED'}] ${summary}`;
+}
+
+function linkOf({ consoleUrl = DESKTOP, clusterId }: Sender): string {
+  return `${consoleUrl.replace(/\/+$/, '')}/#/cluster/${clusterId}/overview`;
+}
+
+function timeOf(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+}

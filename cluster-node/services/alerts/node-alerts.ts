@@ -1,0 +1,177 @@
+/** A node's side of its alerts. Without receivers there is no thread and no timer. */
+import { randomUUID } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import type { Logger } from 'pino';
+import type { ClientServer } from '../../server/api/client-server.ts';
+import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
+import type { DutiesFile } from '../../shared/contract/services/duties.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { proxyOf } from '../../shared/contract/services/outbound.ts';
+import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import type { DutiesWatch } from '../../server/birth/duties-watch.ts';
+import type { LoadedConfig } from '../../server/birth/load-config.ts';
+import type { PeerLinks } from '../../server/loop/peer-links.ts';
+import type { Membership } from '../../server/members/membership.ts';
+import { SecondWay } from './second-way.ts';
+import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+
+export interface NodeAlertsParts {
+  readonly loaded: LoadedConfig;
+  readonly duties: DutiesWatch;
+  readonly membership: Membership;
+  readonly logger: Logger;
+  readonly glance: () => NodeGlance;
+  readonly links: Pick<PeerLinks, 'sendCall'>;
+  readonly clients: Pick<ClientServer, 'onReportAsked'>;
+}
+
+const LOOK_MS = 1000;
+const START_AGAIN_MS = 30_000;
+/** A thread that has not answered for this many looks is ended. Until then its messages pile up. */
+const MOST_UNANSWERED = 120;
+/** An older report is not handed out. */
+const FRESH_LOOKS = 3;
+const THREAD_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
+
+export class NodeAlerts {
+  /** undefined: there are no receivers. */
+  status: AlertStatus | undefined;
+  readonly #parts: NodeAlertsParts;
+  readonly #tests = new Map<number, (results: AlertTest[]) => void>();
+  /** The last thing that the log says of each receiver. */
+  readonly #logged = new Map<string, string>();
+  readonly #secondWay: SecondWay;
+  #gossip: string | null = null;
+  #configured: Configured | null = null;
+  #worker: Worker | null = null;
+  #timer: NodeJS.Timeout | undefined;
+  #unanswered = 0;
+  #lastTest = 0;
+  #isClosed = false;
+
+  constructor(parts: NodeAlertsParts) {
+    this.#parts = parts;
+    this.#secondWay = new SecondWay(parts);
+    parts.clients.onReportAsked((socket) =>
+      this.#secondWay.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_LOOKS ? this.#gossip : null),
+    );
+  }
+
+  open(): void {
+    this.#parts.duties.follow((file) => this.#configure(file));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#configure(null);
+  }
+
+  hear(from: number, gossip: string): void {
+    this.#post({ kind: 'hear', from, gossip, way: 'peerLink' });
+  }
+
+  /** Sends a test message to one receiver, or to all. With the id of an earlier call, only waits for that test. */
+  test(receiver: string | null, testId: string = randomUUID()): Promise<AlertTest[]> {
+    if (this.#worker === null) return Promise.resolve([]);
+    const id = ++this.#lastTest;
+    this.#post({ kind: 'test', id, receiver, testId });
+    return new Promise<AlertTest[]>((resolve) => this.#tests.set(id, resolve)).finally(() => this.#tests.delete(id));
+  }
+
+  #configure(file: DutiesFile | null): void {
+    const settings = this.#isClosed ? undefined : file?.duties.alerts;
+    clearTimeout(this.#timer);
+    if (file && settings?.receivers.length) {
+      this.#configured = {
+        kind: 'configure',
+        settings,
+        secrets: file.secrets,
+        proxy: proxyOf(file),
+        revision: file.duties.revision,
+      };
+      this.#post(this.#configured);
+      this.#look();
+      return;
+    }
+    this.#configured = null;
+    this.status = undefined;
+    void this.#worker?.terminate();
+    this.#worker = null;
+  }
+
+  #look(): void {
+    const configured = this.#configured;
+    if (configured === null) return;
+    const { afterMs = DEFAULT_ALERT_AFTER_MS } = configured.settings;
+    this.#timer = setTimeout(() => this.#look(), Math.min(LOOK_MS, afterMs / 5)).unref();
+    try {
+      this.#worker ??= this.#start(configured);
+    } catch (error) {
+      return this.#onEnded(error);
+    }
+    if (++this.#unanswered > MOST_UNANSWERED) void this.#worker.terminate();
+    else this.#post({ kind: 'look', glance: this.#parts.glance(), members: this.#parts.membership.members });
+  }
+
+  #post(message: ToThread): void {
+    this.#worker?.postMessage(message);
+  }
+
+  /** The node is shipped as one file, so the thread runs this same program. */
+  #start(configured: Configured): Worker {
+    const { config, self, birthPath } = this.#parts.loaded;
+    const workerData: ThreadData = {
+      cluster: { clusterId: config.clusterId, name: config.clusterName },
+      self,
+      electionTimeoutMs: config.electionTimeoutMs,
+      keptPath: join(dirname(birthPath), nodeLayout.alerts),
+    };
+    const options = { argv: ['alert-thread'], name: 'synod-alerts', workerData, resourceLimits: THREAD_LIMITS };
+    const worker = new Worker(process.argv[1] ?? '', options);
+    let cause: unknown;
+    worker.on('message', (message: FromThread) => worker === this.#worker && this.#take(message));
+    worker.on('error', (error) => (cause = error));
+    worker.on('exit', () => {
+      for (const resolve of this.#tests.values()) resolve([]);
+      if (worker === this.#worker) this.#onEnded(cause);
+    });
+    worker.unref();
+    worker.postMessage(configured);
+    this.#unanswered = 0;
+    return worker;
+  }
+
+  #onEnded(cause: unknown): void {
+    const reason = 'the thread for alerts has ended, and starts again';
+    this.#parts.logger.error({ err: cause }, reason);
+    const receivers = this.#configured?.settings.receivers ?? [];
+    this.status = {
+      firing: [],
+      failures: receivers.map(({ name }) => ({ receiver: name, sinceUnixMs: Date.now(), reason })),
+    };
+    this.#worker = null;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#look(), START_AGAIN_MS).unref();
+  }
+
+  #take(message: FromThread): void {
+    const { membership, loaded, links, logger } = this.#parts;
+    if (message.kind === 'tested') return this.#tests.get(message.id)?.(message.results);
+    if (message.kind === 'looked') {
+      this.#unanswered = 0;
+      this.status = message.status;
+      this.#gossip = message.gossip;
+      for (const from of message.unheard)
+        this.#secondWay.ask(from, (gossip) => this.#post({ kind: 'hear', from, gossip, way: 'clientPort' }));
+      for (const member of membership.slots)
+        if (message.gossip !== null && member !== loaded.self.memberSlot)
+          links.sendCall(member, { alerts: message.gossip });
+      return;
+    }
+    const { receiver, subject, failure } = message;
+    const text = failure === null ? `sent an alert to ${receiver}: ${subject}` : `cannot reach ${receiver}: ${failure}`;
+    if (this.#logged.get(receiver) !== text) logger[failure === null ? 'info' : 'warn']({ event: 'alert' }, text);
+    this.#logged.set(receiver, text);
+  }
+}

@@ -1,0 +1,73 @@
+/** What a node tells the others of itself, so that each of them can judge the whole cluster. */
+import * as z from 'zod';
+import { alarmSchema } from '../../shared/contract/common/alarms.ts';
+import { backupReportSchema } from '../../shared/contract/services/backups.ts';
+import type { Member } from '../../shared/contract/cluster/configuration.ts';
+import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
+import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
+
+const vitalsSchema = z.object({
+  believedLeader: z.number().int(),
+  /** The members from which messages arrive. */
+  hears: z.array(z.number().int()),
+  /** The id of the node in maintenance. */
+  inMaintenance: z.string().optional(),
+  alarms: z.array(alarmSchema),
+  writePendingMs: z.number(),
+  slowSyncMs: z.number().optional(),
+  isHostBusy: z.boolean().optional(),
+  holdsFault: z.boolean().optional(),
+  serving: servingReportSchema.optional(),
+  store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
+  certificatesExpireAtUnixMs: z.number().optional(),
+  backups: backupReportSchema.optional(),
+  /** What is bad about its host. */
+  host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
+});
+export type OwnVitals = z.infer<typeof vitalsSchema>;
+
+export const reportSchema = vitalsSchema.extend({
+  /** The revision of its duties. */
+  revision: z.number().int(),
+  /** How long it has seen clients served, apart from elections. */
+  ledForMs: z.number(),
+  /** Receivers that it does not reach. */
+  failing: z.array(z.string()),
+  /** Receivers whose answer to a message it is waiting for. */
+  sending: z.array(z.string()).optional(),
+});
+export type Report = z.infer<typeof reportSchema>;
+
+export type NamedMember = Pick<Member, 'memberSlot' | 'nodeId' | 'name' | 'address' | 'role'>;
+
+const MOST_FINDINGS = 6;
+export const LONGEST_TEXT = 600;
+
+export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVitals {
+  const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
+    level === 'bad' ? { level, ...rest } : [],
+  );
+  const silenceMs = silenceLimitMs(electionTimeoutMs);
+  return {
+    believedLeader: glance.believedLeader,
+    hears: glance.peers
+      .filter(({ heardMsAgo }) => (heardMsAgo ?? Infinity) <= silenceMs)
+      .map((peer) => peer.memberSlot),
+    alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
+    writePendingMs: glance.writePendingMs ?? 0,
+    slowSyncMs: glance.slowSyncMs,
+    isHostBusy: glance.host?.isBusy,
+    holdsFault: glance.faults.length > 0 || undefined,
+    inMaintenance: glance.maintenance?.nodeId,
+    serving: glance.serving,
+    store: glance.store,
+    certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
+    backups: glance.backups,
+    host: host.slice(0, MOST_FINDINGS).map(shortened),
+  };
+}
+
+function shortened<T extends { text: string }>(one: T): T {
+  return { ...one, text: one.text.slice(0, LONGEST_TEXT) };
+}

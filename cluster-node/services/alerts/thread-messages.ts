@@ -1,0 +1,40 @@
+/** What a node and its thread for alerts say to each other. */
+import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
+import type { AlertStatus, AlertTest } from '../../shared/contract/services/alerts.ts';
+import type { Secrets } from '../../shared/contract/services/duties.ts';
+import type { ReachedProxy } from '../../shared/contract/services/outbound.ts';
+import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import type { Way } from './alerter.ts';
+import type { NamedMember } from './report.ts';
+
+export interface ThreadData {
+  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly self: Pick<NamedMember, 'memberSlot' | 'name'>;
+  readonly electionTimeoutMs: number;
+  /** The file that keeps the alerts over a restart. */
+  readonly keptPath: string;
+}
+
+export interface Configured {
+  readonly kind: 'configure';
+  readonly settings: AlertSettings;
+  readonly secrets: Secrets;
+  readonly proxy?: ReachedProxy | undefined;
+  readonly revision: number;
+}
+
+export type ToThread =
+  | Configured
+  | { readonly kind: 'look'; readonly glance: NodeGlance; readonly members: readonly NamedMember[] }
+  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: Way }
+  | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
+
+export type FromThread =
+  | {
+      readonly kind: 'looked';
+      readonly gossip: string | null;
+      readonly status: AlertStatus;
+      readonly unheard: readonly number[];
+    }
+  | { readonly kind: 'sent'; readonly receiver: string; readonly subject: string; readonly failure: string | null }
+  | { readonly kind: 'tested'; readonly id: number; readonly results: AlertTest[] };

@@ -1,0 +1,111 @@
+/** Finds how far the destination alone can restore, as this host sees it and with the current keys. */
+import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
+import { type BackupNote, flawOf } from '../../shared/contract/services/backups.ts';
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { piecesAfter } from '../../shared/contract/services/periods.ts';
+import {
+  type NamedPiece,
+  pieceFolderOf,
+  pieceNameStart,
+  readPieceName,
+} from '../../shared/contract/services/pieces.ts';
+import type { Chain, ChainCheck } from '../../shared/contract/services/verification.ts';
+import { noteOf, SKEW_MS, Tally } from './piece-jobs.ts';
+import { listReceipts, type Receipt } from './receipts.ts';
+import { newestFirst } from './retention.ts';
+import { notedIn, sizeOf, type Store } from './store.ts';
+
+type Order = Pick<JobOf<'checkChain'>, 'generationId' | 'keyId' | 'known'>;
+
+interface Flaw {
+  readonly kind: 'broken' | 'outdated';
+  readonly reason: string;
+}
+
+const broken = (reason: string): Flaw => ({ kind: 'broken', reason });
+const outdated = (reason: string): Flaw => ({ kind: 'outdated', reason });
+
+/** Rejects if the destination or a file in it cannot be read. */
+export async function checkChain(store: Store, order: Order): Promise<ChainCheck> {
+  const noted = notedIn(await store.names(), parseGenerationId(order.generationId).clusterId);
+  const [newest] = newestFirst(noted, Date.now());
+  if (newest === undefined) return { kind: 'empty' };
+  const note = newest.isThere ? await noteOf(store, newest.name) : null;
+  const known = order.known?.backup === newest.name ? order.known : null;
+  const found =
+    note?.name === newest.name
+      ? await checkBackup(store, note, { ...order, known })
+      : broken(`${newest.name} is missing, or its note is damaged`);
+  return 'kind' in found ? { ...found, backupAtUnixMs: newest.createdAtUnixMs } : { kind: 'intact', chain: found };
+}
+
+async function checkBackup(store: Store, note: BackupNote, order: Order): Promise<Chain | Flaw> {
+  const { name, slot, revision, sentBy } = note;
+  if (slot === undefined || sentBy === undefined) return outdated('the newest backup was sent by an earlier release');
+  if (note.generationId !== order.generationId)
+    return outdated('the newest backup is from before the last restore or recovery');
+  if (note.keyId !== order.keyId) return outdated('the newest backup was made before the encryption keys changed');
+  const start = { backup: name, end: { slot, revision, untilUnixMs: note.createdAtUnixMs }, lastWriter: sentBy };
+  if (order.known === null) {
+    // Sizes and permissions first, so that a lasting flaw in them does not cost a download at each retry.
+    const all = { ...start, end: { slot: Infinity, revision, untilUnixMs: Infinity } };
+    const listed = await checkLog(store, { note, start }, { ...order, known: all });
+    if ('kind' in listed) return listed;
+  }
+  if (order.known === null || (await store.bytesOf(name)) !== note.fileBytes) {
+    const flaw = flawOf(await sizeOf(store.read(name)), note);
+    if (flaw !== null) return broken(`${name} cannot be restored, because ${flaw}`);
+  }
+  return checkLog(store, { note, start }, order);
+}
+
+async function checkLog(
+  store: Store,
+  { note, start }: { note: BackupNote; start: Chain },
+  order: Order,
+): Promise<Chain | Flaw> {
+  const { clusterId } = note;
+  const unixMs = Math.max(0, note.createdAtUnixMs - SKEW_MS);
+  // In this order, because a receipt is written before its segment.
+  const names = await store.namesIn(pieceFolderOf(clusterId), { after: pieceNameStart(clusterId, unixMs) });
+  const receipts = Map.groupBy(await listReceipts(store, clusterId, { side: 'after', unixMs }), ({ name }) => name);
+  const pieces = names
+    .flatMap((name) => readPieceName(name) ?? [])
+    .filter((one) => one.generationId === order.generationId);
+  let chain = start;
+  for (const piece of piecesAfter(note, pieces)) {
+    const found = await checkPiece(store, { piece, receipts: receipts.get(piece.name) ?? [] }, order);
+    if ('kind' in found) return found;
+    const end = { slot: piece.lastSlot, revision: piece.revision, untilUnixMs: piece.untilUnixMs };
+    chain = { ...chain, end, lastWriter: found.sentBy };
+  }
+  const { slot, revision } = chain.end;
+  return pieces.some(({ lastSlot }) => lastSlot > slot)
+    ? broken(`the archived log has a gap after revision ${revision}`)
+    : chain;
+}
+
+/** A segment that was sent twice has two receipts. Returns the one that matches. */
+async function checkPiece(
+  store: Store,
+  { piece, receipts }: { piece: NamedPiece; receipts: readonly Receipt[] },
+  { keyId, known }: Order,
+): Promise<Receipt | Flaw> {
+  const { name, lastSlot, untilUnixMs } = piece;
+  if (receipts.length === 0)
+    return outdated('a segment of the archived log has no receipt, as from an earlier release');
+  const bytes = await store.bytesOf(name);
+  let matching = receipts.filter((one) => one.bytes === bytes);
+  if (matching.length === 0) return broken(`${name} has ${bytes} bytes instead of ${receipts[0]?.bytes}`);
+  const wasRead = known !== null && lastSlot <= known.end.slot && untilUnixMs <= known.end.untilUnixMs;
+  if (!wasRead || matching.length > 1) {
+    const read = new Tally();
+    for await (const chunk of store.read(name)) read.add(chunk);
+    matching = matching.filter(({ crc }) => crc === read.crc);
+  }
+  const [receipt] = matching;
+  if (receipt === undefined) return broken(`${name} is damaged`);
+  return receipt.keyId === keyId
+    ? receipt
+    : outdated('a segment of the archived log was made before the encryption keys changed');
+}

@@ -1,0 +1,154 @@
+/** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
+import { randomBytes } from 'node:crypto';
+import { access, constants, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type NamedBackup, NOTE_ENDING, readBackupName } from '../../shared/contract/services/backups.ts';
+import { makeFolder, renameDurably, syncFolder } from '../../storage/files.ts';
+import { sharedGroupOf, shareWithGroup } from './group-access.ts';
+import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
+
+const BYTES_PER_MS = 32 * 1024;
+const SYNC_EVERY_BYTES = 2 ** 20;
+/** Others may write to the folder, and root may be the reader: no link is followed, and no pipe is waited for. */
+const READ_ONLY = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
+
+/** The name that an unfinished file would have got, without the ending of a note. */
+export function finishedNameOf(name: string): string {
+  return name.replace(UNFINISHED, '');
+}
+
+/** The backup that an unfinished file belongs to. null: the name is of another kind. */
+export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
+  return UNFINISHED.test(name) ? readBackupName(finishedNameOf(name)) : null;
+}
+
+/**
+ * The files in a node's own folder that are of no use. A backup whose note is damaged, or of a later release, was read
+ * back once and may be the last good one. It stays until a newer one is there.
+ */
+export function leftoversIn(names: readonly string[], clusterId: string, good: readonly NamedBackup[]): string[] {
+  return names.filter((name) => {
+    const backup = unfinishedOf(name) ?? readBackupName(name);
+    if (backup?.clusterId !== clusterId || good.some((one) => one.name === name)) return false;
+    return !names.includes(name + NOTE_ENDING) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs);
+  });
+}
+
+export class FolderStore implements Store {
+  readonly location: string;
+  readonly #keepFreeBytes: number;
+
+  /** Writing stops when less than `keepFreeBytes` are free. */
+  constructor(path: string, keepFreeBytes = 0) {
+    this.location = path;
+    this.#keepFreeBytes = keepFreeBytes;
+  }
+
+  /** Durably creates the store's folder, unless it exists. */
+  async create(): Promise<void> {
+    await makeFolder(this.location);
+    await syncFolder(dirname(this.location));
+  }
+
+  names(): Promise<string[]> {
+    return readdir(this.location);
+  }
+
+  async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
+    const names = await readdir(join(this.location, folder)).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+      // A store that is missing is not an empty one.
+      await access(this.location);
+      return [];
+    });
+    return names.map((name) => `${folder}/${name}`).filter((name) => isInRange(name, range));
+  }
+
+  /** Opens the file, so it also rejects if that is not permitted. */
+  async bytesOf(name: string): Promise<number> {
+    await using file = await open(join(this.location, name), READ_ONLY);
+    return (await file.stat()).size;
+  }
+
+  async *read(name: string): AsyncIterable<Uint8Array> {
+    const file = await open(join(this.location, name), READ_ONLY);
+    try {
+      // Most segments are small, and a stream with a large buffer would cost more than reading them.
+      for (let length = 2 ** 13; ; ) {
+        const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length));
+        if (bytesRead === 0) return;
+        yield buffer.subarray(0, bytesRead);
+        if (bytesRead === length) length = 2 ** 18;
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  async write(name: string, bytes: Bytes): Promise<void> {
+    const path = join(this.location, name);
+    const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
+    try {
+      const gid = await sharedGroupOf(this.location);
+      if (name.includes('/')) await this.#prepare(dirname(path), gid);
+      await this.#fill(aside, bytes, gid);
+      await renameDurably(aside, path);
+    } catch (error) {
+      await rm(aside, { force: true }).catch(() => undefined);
+      // The random name would make each failure look new.
+      throw new Error((error as Error).message.replace(aside, this.location), { cause: error });
+    }
+  }
+
+  remove(name: string): Promise<void> {
+    return rm(join(this.location, name), { force: true });
+  }
+
+  /** For a piece. Many small ones would fill the disk unchecked. */
+  async #prepare(folder: string, gid: number | null): Promise<void> {
+    await this.#checkRoom();
+    const { mode } = await stat(this.location);
+    try {
+      await mkdir(folder, (mode & 0o1777) | 0o700);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+    if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a folder; move it away`);
+    if (gid !== null) {
+      // Each time, because 0.4.0 may have left the directory to its owner alone.
+      await using directory = await open(folder, READ_ONLY);
+      await shareWithGroup(directory, gid, mode & 0o770);
+    }
+    // Also if the folder exists: the job that created it may have been killed before this sync.
+    await syncFolder(this.location);
+  }
+
+  async #checkRoom(): Promise<void> {
+    const { bavail, bsize } = await statfs(this.location);
+    if (bavail * bsize < this.#keepFreeBytes)
+      throw new Error(`${this.location} has reached the space that is kept free for the log`);
+  }
+
+  async #fill(path: string, bytes: Bytes, gid: number | null): Promise<void> {
+    const file = await open(path, 'wx', 0o600);
+    try {
+      if (gid !== null) await shareWithGroup(file, gid, 0o640);
+      let unsynced = 0;
+      let sinceMs = performance.now();
+      for await (const piece of bytes) {
+        await file.writeFile(piece);
+        unsynced += piece.length;
+        if (unsynced < SYNC_EVERY_BYTES) continue;
+        await file.datasync();
+        await this.#checkRoom();
+        await sleep(Math.max(0, sinceMs + unsynced / BYTES_PER_MS - performance.now()));
+        [unsynced, sinceMs] = [0, performance.now()];
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  }
+}

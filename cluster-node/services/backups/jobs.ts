@@ -1,0 +1,257 @@
+/**
+ * `synod-node backup`: does one job of contract/backup-jobs.ts. It is a process of its own, so that hashing, encryption
+ * and a store that hangs never cost a node time or memory.
+ */
+import { createHash } from 'node:crypto';
+import { closeSync, writeSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { setPriority } from 'node:os';
+import { join } from 'node:path';
+import {
+  backupJobSchema,
+  type BackupJob,
+  jobExitCodeOf,
+  type JobOf,
+  type ReachedStore,
+  type UnreadNote,
+} from '../../shared/contract/services/backup-jobs.ts';
+import type { BackupNote } from '../../shared/contract/services/backups.ts';
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { type Piece, pieceFolderOf, pieceName } from '../../shared/contract/services/pieces.ts';
+import type { StoreEnds } from '../../shared/contract/services/shipping.ts';
+import type { ChainCheck } from '../../shared/contract/services/verification.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
+import { checkChain } from './check-chain.ts';
+import { ask, written } from './exchange.ts';
+import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { firstLine, upToEnd } from './job-input.ts';
+import { endsIn, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
+import { listPieces, readMany } from './read-many.ts';
+import { keyIdOf } from './receipts.ts';
+import { expiredOf } from './retention.ts';
+import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
+
+const STALLED_MS = 90_000;
+const NICENESS = 10;
+
+export async function runBackupJob(): Promise<number> {
+  // Every file is created with its own mode, and a directory with that of the destination.
+  process.umask(0);
+  const onProgress = watchOver();
+  try {
+    const { line, rest } = await firstLine(process.stdin);
+    const job = jobIn(line);
+    // The log must keep up also on a busy host, and its jobs are short.
+    if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
+    await carryOut(job, { input: rest, onProgress });
+    return 0;
+  } catch (error) {
+    writeSync(process.stderr.fd, `${(error as Error).message}\n`);
+    return jobExitCodeOf(error);
+  }
+}
+
+function lowerPriority(): void {
+  try {
+    setPriority(NICENESS);
+  } catch {
+    // A node's unit forbids it.
+  }
+}
+
+/** Ends this process when its parent is gone or nothing moves. A signal does that even while a call hangs in NFS. */
+function watchOver(): () => void {
+  const parent = process.ppid;
+  let idleMs = 0;
+  setInterval(() => {
+    idleMs += 250;
+    if (idleMs >= STALLED_MS) {
+      writeSync(process.stderr.fd, `nothing was read or written for ${formatDuration(STALLED_MS)}\n`);
+      closeSync(process.stderr.fd);
+    }
+    if (idleMs >= STALLED_MS || process.ppid !== parent) process.kill(process.pid, 'SIGKILL');
+  }, 250);
+  return () => void (idleMs = 0);
+}
+
+/** A parser's message may quote a secret. */
+function jobIn(line: string): BackupJob {
+  try {
+    return backupJobSchema.parse(JSON.parse(line));
+  } catch {
+    throw new Error('the job is not one that this release knows');
+  }
+}
+
+async function carryOut(
+  job: BackupJob,
+  { input, onProgress }: { input: Bytes; onProgress: () => void },
+): Promise<void> {
+  async function* moving(bytes: Bytes) {
+    for await (const piece of bytes) {
+      onProgress();
+      yield piece;
+    }
+  }
+  const watched = (store: Store): Store => ({
+    location: store.location,
+    names: () => store.names().finally(onProgress),
+    namesIn: (folder, range) => store.namesIn(folder, range).finally(onProgress),
+    bytesOf: (name) => store.bytesOf(name).finally(onProgress),
+    read: (name) => moving(store.read(name)),
+    write: (name, bytes, size) => store.write(name, moving(bytes), size),
+    remove: (name) => store.remove(name).finally(onProgress),
+  });
+  const toWrite = async (to: JobOf<'send' | 'sendPiece'>) =>
+    watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
+  const print = (result: BackupNote | UnreadNote | StoreEnds | ChainCheck) =>
+    written(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
+  switch (job.kind) {
+    case 'take': {
+      const own = new FolderStore(job.folder, job.keepFreeBytes);
+      const note = await take(job, moving(input), own);
+      await verify(watched(own), note);
+      return print(note);
+    }
+    case 'copy': {
+      const { folder, keepFreeBytes, note, peer, tls } = job;
+      return putBackup(watched(new FolderStore(folder, keepFreeBytes)), note, ask(peer, tls, { name: note.name }));
+    }
+    case 'send':
+      return send(job, await toWrite(job));
+    case 'sendPiece': {
+      const { piece, recipients, sentBy } = job;
+      const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
+      if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
+      const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
+      const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients) };
+      return putPiece(store, { name: pieceName(piece, { isEncrypted }), sender }, bytes);
+    }
+    case 'findEnds':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
+      return print(await endsIn(watched(await storeOf(job.store, onProgress)), job.generationId, job.sinceUnixMs));
+    case 'checkChain':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
+      return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
+    case 'list':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
+      for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
+        await print(note);
+      return;
+    case 'read':
+      for await (const piece of watched(await storeOf(job.store, onProgress)).read(job.name))
+        await written(process.stdout, piece);
+      return;
+    case 'listPieces': {
+      const store = watched(await storeOf(job.store, onProgress));
+      return written(process.stdout, Buffer.from(await listPieces(store, job)));
+    }
+    case 'readPieces':
+      for await (const bytes of readMany(watched(await storeOf(job.store, onProgress)), job.names))
+        await written(process.stdout, bytes);
+  }
+}
+
+async function storeOf(store: ReachedStore, onProgress: () => void, keepFreeBytes = 0): Promise<Store> {
+  if (store.kind === 'folder') return new FolderStore(store.path, keepFreeBytes);
+  return new (await import('./s3-store.ts')).S3Store(store, { onProgress });
+}
+
+/** For example because its mount is missing. */
+async function isOnLogDisk({ kind, store, folder }: JobOf<'send' | 'sendPiece'>): Promise<boolean> {
+  if (store.kind !== 'folder') return false;
+  const device = await deviceOf(store.path);
+  // Pieces come without end, so they must not fill the system's disk either.
+  return device === (await stat(folder)).dev || (kind === 'sendPiece' && device === (await stat('/')).dev);
+}
+
+/** Otherwise the pieces would go below a mount that has gone, and seem to be safe. */
+async function refuseEmptied(path: string, { generationId }: Piece): Promise<void> {
+  await stat(join(path, pieceFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
+    throw new Error(`the earlier pieces are not in ${path}; check its mount`, { cause });
+  });
+}
+
+async function deviceOf(path: string): Promise<number> {
+  const { dev } = await stat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    throw new Error(`the folder ${path} does not exist; check its mount, or create it for the nodes' user`, {
+      cause: error,
+    });
+  });
+  return dev;
+}
+
+async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {
+  const { about, nodeVersion, slot, recipients } = job;
+  const { name, isEncrypted: _, generationId: __, ...origin } = about;
+  const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
+  let [snapshotBytes, fileBytes] = [0, 0];
+  const counted = (piece: Uint8Array) => {
+    ofWhole.update(piece);
+    return piece;
+  };
+  async function* backup() {
+    yield counted(Buffer.from(BACKUP_MAGIC));
+    for await (const piece of snapshot) {
+      ofSnapshot.update(piece);
+      snapshotBytes += piece.length;
+      yield counted(piece);
+    }
+    const snapshotSha256 = ofSnapshot.digest('hex');
+    yield counted(manifestBytes({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }));
+    yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END)]);
+  }
+  async function* file() {
+    for await (const piece of recipients.length === 0 ? backup() : await encrypted(backup(), recipients)) {
+      ofFile.update(piece);
+      fileBytes += piece.length;
+      yield piece;
+    }
+  }
+  await own.write(name, file());
+  return { ...about, keyId: keyIdOf(recipients), snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
+}
+
+async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<Bytes> {
+  const encrypter = new (await import('age-encryption')).Encrypter();
+  for (const recipient of recipients) encrypter.addRecipient(recipient);
+  return encrypter.encrypt(ReadableStream.from(bytes));
+}
+
+/** Prunes only after the newest backup has arrived, and only what a node of this cluster has put there. */
+async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: Store): Promise<void> {
+  const names = await store.names();
+  const noted = notedIn(names, clusterId);
+  const there = noted.filter(({ isThere }) => isThere);
+  const unwanted = expiredOf([...there, ...notes], keep, Date.now());
+  const missing = notes.filter(({ name }) => !unwanted.has(name) && !there.some((one) => one.name === name));
+  const sent: BackupNote[] = [];
+  for (const note of missing) {
+    try {
+      await putBackup(store, note, new FolderStore(folder).read(note.name));
+      sent.push(note);
+    } catch (error) {
+      // An older one may be damaged here, and is tried again with the next backup.
+      if (note === notes[0]) throw error;
+    }
+  }
+  const expired = expiredOf([...there, ...sent], keep, Date.now());
+  const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
+  const unfinished = names.filter((name) => {
+    const backup = unfinishedOf(name);
+    return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
+  });
+  const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
+  const kept = [...there, ...sent]
+    .filter(({ name }) => !expired.has(name))
+    .sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  // Another node may still be verifying the segments after the previous backup.
+  const [oldest, previous] = [kept[0], kept.at(-2)];
+  const reason =
+    (await prune(store, [...old, ...unfinished])) ??
+    (oldest ? await prunePieces(store, oldest) : null) ??
+    (previous ? await pruneReceipts(store, previous) : null);
+  if (reason !== null) await written(process.stdout, Buffer.from(reason));
+}

@@ -1,0 +1,348 @@
+/**
+ * Keeps a cluster backed up. No node is in charge: each asks the others what they hold, and finds what is needed. The
+ * first in line does it at once, and each of the others after a longer wait, if it is still needed and nobody is at it.
+ * So a node that is down or fails only delays a backup, and a partition may give one too many.
+ */
+import {
+  type BackupNote,
+  type BackupReport,
+  type BackupTrouble,
+  DEFAULT_KEEP,
+} from '../../shared/contract/services/backups.ts';
+import { isMajority } from '../../shared/contract/cluster/configuration.ts';
+import { formatBytes, formatDuration, roughly } from '../../shared/contract/common/wording.ts';
+import {
+  type Holding,
+  holds,
+  isSuitable,
+  type Need,
+  needsOf,
+  nextDueUnixMs,
+  type Policy,
+  type Survey,
+  type Task,
+  tasks,
+} from './needs.ts';
+import { expiredOf, newestFirst } from './retention.ts';
+
+/** Everything outside the keeper. Calls reject with a reason for the operator. */
+export interface KeeperPort {
+  readonly self: { readonly memberSlot: number; readonly name: string };
+  nowUnixMs(): number;
+  /** Monotonic. */
+  nowMs(): number;
+  /** Throws while the settings cannot be read. */
+  policy(): Policy;
+  standing(): { readonly leads: boolean; readonly hasQuorum: boolean; readonly voters: readonly number[] };
+  /** The other voters that answer. It tells them the time of the newest backup that this node knows. */
+  askOthers(lastAtUnixMs: number | null): Promise<Holding[]>;
+  held(): Promise<BackupNote[]>;
+  /** `spareBytes`: free beyond what the log needs; may be negative. `stateBytes`: about the size of a new backup. */
+  room(): Promise<{ readonly spareBytes: number; readonly stateBytes: number }>;
+  take(policy: Policy): Promise<BackupNote>;
+  copy(backup: BackupNote, fromMember: number): Promise<void>;
+  send(backups: readonly BackupNote[], policy: Policy): Promise<{ readonly isOnOwnDisk: boolean }>;
+  remove(backup: BackupNote, why: 'expired' | 'room'): Promise<void>;
+  onFailure(text: string): void;
+}
+
+/** A new cluster has nothing to lose yet, and many live for minutes only. */
+const FIRST_AFTER_MS = 900_000;
+const LOOKS_AT_REST = 10;
+const NEXT_STEP = 'Remove the cause. The nodes try again by themselves, and a test of the backups does so at once.';
+
+const failedTo: Readonly<Record<Task, string>> = {
+  take: 'could not take a backup',
+  send: 'could not send the last backup to the store',
+  copy: 'could not keep a second copy of the last backup',
+  spread: 'could not keep a second copy of an older backup',
+};
+
+const clamp = (value: number, least: number, most: number) => Math.min(most, Math.max(least, value));
+
+export class BackupKeeper {
+  readonly #port: KeeperPort;
+  readonly #everyMs: number;
+  readonly #lookMs: number;
+  readonly #startedAtMs: number;
+  /** Since when this node has seen each need. */
+  readonly #neededSinceMs = new Map<Task, number>();
+  readonly #failures = new Map<Task, { readonly text: string; readonly retryAtMs: number }>();
+  /** Needs at which every node in line has failed. */
+  readonly #troubles = new Map<Task, string>();
+  #backups: BackupNote[] = [];
+  /** The backups of all nodes, at the last survey. */
+  #ofAll: BackupNote[] = [];
+  #sent = { revision: 0, unixMs: 0 };
+  #ownDiskOf: number | undefined;
+  #doing: Task | null = null;
+  #lastAtUnixMs: number | null = null;
+  #looked = { lookedAtUnixMs: 0, isSettled: false };
+  #lookAtMs: number;
+  #attempts = 0;
+  #work: Promise<unknown> | null = null;
+
+  constructor(port: KeeperPort, everyMs: number) {
+    this.#port = port;
+    this.#everyMs = everyMs;
+    this.#lookMs = clamp(everyMs / 30, 2000, 20_000);
+    this.#startedAtMs = port.nowMs();
+    this.#lookAtMs = this.#startedAtMs + Math.min(everyMs, FIRST_AFTER_MS);
+  }
+
+  async open(): Promise<void> {
+    this.#backups = await this.#port.held();
+    this.#lastAtUnixMs = newestFirst(this.#backups, this.#port.nowUnixMs())[0]?.createdAtUnixMs ?? null;
+    if (this.#backups.length > 0) this.#lookAtMs = this.#startedAtMs + this.#lookMs;
+  }
+
+  /** Call this every second. Never rejects. */
+  async tick(): Promise<void> {
+    if (this.#work !== null || this.#port.nowMs() < this.#lookAtMs) return;
+    this.#lookAtMs = Number.POSITIVE_INFINITY;
+    const restMs = await this.#alone(() => this.#look()).catch((error: Error) => {
+      const text = `${this.#port.self.name} cannot look after backups: ${error.message}.`;
+      if (this.#troubles.get('take') !== text) this.#port.onFailure(text);
+      this.#troubles.set('take', text);
+      this.#looked = { lookedAtUnixMs: this.#port.nowUnixMs(), isSettled: false };
+      return this.#lookMs;
+    });
+    this.#lookAtMs = Math.min(this.#lookAtMs, this.#port.nowMs() + restMs);
+  }
+
+  /** Looks at the next tick, for example because the settings have changed or the disk is full. */
+  hurry(): void {
+    if (this.#lastAtUnixMs !== null) this.#lookAtMs = 0;
+  }
+
+  /** Like `hurry`, but also before a new cluster's first backup. */
+  wake(): void {
+    this.#lookAtMs = 0;
+  }
+
+  /** The time of the newest backup that is known to be in the store, by these duties. 0: there is none. */
+  sentUnixMs(revision: number): number {
+    return this.#sent.revision === revision ? this.#sent.unixMs : 0;
+  }
+
+  /** The note of that backup, if a node that answers has it. */
+  sentNote(revision: number): BackupNote | undefined {
+    const sentUnixMs = this.sentUnixMs(revision);
+    return [...this.#backups, ...this.#ofAll].find(({ createdAtUnixMs }) => createdAtUnixMs === sentUnixMs);
+  }
+
+  /** Answers another member, which knows of a backup from that time. */
+  answer(lastAtUnixMs: number | null): Holding {
+    const isResting = this.#lookAtMs > this.#port.nowMs() + this.#lookMs;
+    const isNews = lastAtUnixMs === null ? this.#lastAtUnixMs === null : lastAtUnixMs > (this.#lastAtUnixMs ?? 0);
+    if (isNews && isResting && (lastAtUnixMs !== null || this.#work === null)) this.#lookAtMs = 0;
+    return this.#holding();
+  }
+
+  report(): BackupReport {
+    const [text] = this.#troubles.values();
+    const failed = text === undefined ? null : ({ condition: 'backupFailed', text, nextStep: NEXT_STEP } as const);
+    return {
+      ...this.#looked,
+      ownDiskOf: this.#ownDiskOf,
+      lastAtUnixMs: this.#lastAtUnixMs,
+      trouble: failed ?? this.#overdue(),
+    };
+  }
+
+  /** Takes a backup now, due or not, and sends it to the store. Rejects with the reason. */
+  async takeNow(): Promise<BackupNote> {
+    while (this.#work !== null) await this.#work.catch(() => undefined);
+    return this.#alone(async () => {
+      const policy = this.#port.policy();
+      this.#backups = await this.#port.held();
+      this.#lookAtMs = 0;
+      const note = await this.#attempt('take', () => this.#take(policy));
+      if (policy.store !== undefined) await this.#attempt('send', () => this.#send(policy));
+      return note;
+    });
+  }
+
+  #alone<T>(work: () => Promise<T>): Promise<T> {
+    const running = work().finally(() => (this.#work = null));
+    this.#work = running;
+    return running;
+  }
+
+  /** Returns the time until the next look. */
+  async #look(): Promise<number> {
+    const port = this.#port;
+    this.#backups = await port.held();
+    await this.#makeRoom(0);
+    const policy = port.policy();
+    let survey = await this.#survey(policy);
+    if (survey.holdings.some(({ revision }) => revision > policy.revision)) return this.#lookMs;
+    for (const task of tasks) {
+      const need = needsOf(survey, policy)[task];
+      if (need === undefined || !this.#isMyTurn(task, need, survey)) continue;
+      await this.#attempt(task, () => this.#do(task, { need, survey, policy })).catch(() => undefined);
+      survey = await this.#survey(policy);
+    }
+    // A minority may have missed that more is to be kept.
+    const hasMajority = isMajority(survey.holdings.length, survey.voters);
+    const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
+    const expired = expiredOf(all, policy.keep ?? DEFAULT_KEEP, survey.nowUnixMs);
+    for (const backup of this.#backups.filter(({ name }) => expired.has(name))) await this.#remove(backup, 'expired');
+    if (this.#neededSinceMs.size > 0) return this.#lookMs;
+    const nowUnixMs = port.nowUnixMs();
+    return Math.min(LOOKS_AT_REST * this.#lookMs, nextDueUnixMs(survey.nowUnixMs, this.#everyMs) - nowUnixMs);
+  }
+
+  async #survey(policy: Policy): Promise<Survey> {
+    const port = this.#port;
+    const holdings = [...(await port.askOthers(this.#lastAtUnixMs)), this.#holding()];
+    const { voters, hasQuorum } = port.standing();
+    const survey = { holdings, voters: voters.length, nowUnixMs: port.nowUnixMs() };
+    this.#ofAll = holdings.flatMap(({ backups }) => backups);
+    const known = [...this.#ofAll, { name: '', createdAtUnixMs: this.#lastAtUnixMs ?? 0 }];
+    // A backup still exists while its hosts are away.
+    const counted = holdings.length < voters.length ? known : known.slice(0, -1);
+    this.#lastAtUnixMs = newestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
+    // Remembered, so that nobody sends it again while its sender is away.
+    const sent = holdings.filter(({ revision }) => revision === policy.revision).map(({ sentUnixMs }) => sentUnixMs);
+    this.#sent = { revision: policy.revision, unixMs: Math.max(0, ...sent) };
+    this.#ownDiskOf = holdings.find(
+      (one) => one.revision === policy.revision && one.sentUnixMs === this.#sent.unixMs && one.ownDiskOf !== undefined,
+    )?.ownDiskOf;
+    const needs = needsOf(survey, policy);
+    const isSettled = !(needs.take ?? needs.send ?? needs.copy);
+    if (hasQuorum) this.#looked = { lookedAtUnixMs: survey.nowUnixMs, isSettled };
+    for (const task of tasks) {
+      const by = needs[task]?.by;
+      if (by === undefined) {
+        this.#neededSinceMs.delete(task);
+        // While the hosts of the newest backup are away, it only seems that nothing is left to do for it.
+        if (hasQuorum && !needs.take) for (const kept of [this.#failures, this.#troubles]) kept.delete(task);
+        continue;
+      }
+      if (!this.#neededSinceMs.has(task)) this.#neededSinceMs.set(task, port.nowMs());
+      const text = by[0]?.failures[task];
+      if (task !== 'spread' && text !== undefined && by.every(({ failures }) => task in failures))
+        this.#troubles.set(task, text);
+    }
+    return survey;
+  }
+
+  #isMyTurn(task: Task, { by }: Need, { holdings }: Survey): boolean {
+    const { self } = this.#port;
+    const { hasQuorum, voters } = this.#port.standing();
+    const nowMs = this.#port.nowMs();
+    const place = by.findIndex(({ memberSlot }) => memberSlot === self.memberSlot);
+    if (place === -1 || !voters.includes(self.memberSlot)) return false;
+    // After an outage the wait begins anew, or all nodes would act at once.
+    if (task === 'take' && !hasQuorum) this.#neededSinceMs.set(task, nowMs);
+    if ((task === 'take' && !hasQuorum) || holdings.some(({ doing }) => doing === task)) return false;
+    const ahead = by.slice(0, place).filter(({ failures }) => !(task in failures)).length;
+    const waitMs = (2 * ahead + (place > ahead ? 1 : 0)) * this.#lookMs;
+    const turnAtMs = (this.#neededSinceMs.get(task) ?? nowMs) + waitMs;
+    return nowMs >= Math.max(turnAtMs, this.#failures.get(task)?.retryAtMs ?? 0);
+  }
+
+  async #attempt<T>(task: Task, work: () => Promise<T>): Promise<T> {
+    const port = this.#port;
+    this.#doing = task;
+    try {
+      const result = await work();
+      this.#failures.delete(task);
+      return result;
+    } catch (cause) {
+      const text = `${port.self.name} ${failedTo[task]}: ${(cause as Error).message.replace(/\.$/, '')}.`;
+      if (this.#failures.get(task)?.text !== text) port.onFailure(text);
+      // A gap in the log lasts until the store has a backup.
+      const retryMs = clamp(this.#everyMs / 6, 10_000, task === 'send' ? 60_000 : 600_000);
+      this.#failures.set(task, { text, retryAtMs: port.nowMs() + retryMs });
+      throw new Error(text, { cause });
+    } finally {
+      this.#doing = null;
+    }
+  }
+
+  async #do(task: Task, { need, survey, policy }: { need: Need; survey: Survey; policy: Policy }): Promise<unknown> {
+    if (task === 'take') return this.#take(policy);
+    if (task === 'send') return this.#send(policy);
+    const lacking = need.backups.filter((one) => !holds(this.#holding(), one));
+    // In turn, so that a damaged one does not hold up the others.
+    const backup = lacking[this.#attempts++ % lacking.length];
+    const from = backup && survey.holdings.find((one) => holds(one, backup));
+    if (backup === undefined || from === undefined) return null;
+    await this.#needRoom(backup.fileBytes, { mayDelete: task === 'copy' });
+    await this.#port.copy(backup, from.memberSlot);
+    return this.#backups.push(backup);
+  }
+
+  async #take(policy: Policy): Promise<BackupNote> {
+    await this.#needRoom((await this.#port.room()).stateBytes, { mayDelete: true });
+    const note = await this.#port.take(policy);
+    this.#backups.push(note);
+    this.#lastAtUnixMs = note.createdAtUnixMs;
+    return note;
+  }
+
+  async #send(policy: Policy): Promise<void> {
+    const backups = newestFirst(this.#backups, this.#port.nowUnixMs()).filter((one) => isSuitable(one, policy));
+    const { isOnOwnDisk } = await this.#port.send(backups, policy);
+    this.#ownDiskOf = isOnOwnDisk ? this.#port.self.memberSlot : undefined;
+    this.#sent = { revision: policy.revision, unixMs: backups[0]?.createdAtUnixMs ?? 0 };
+  }
+
+  /** Deletes nothing unless that gives enough room. */
+  async #needRoom(bytes: number, { mayDelete }: { mayDelete: boolean }): Promise<void> {
+    const { spareBytes } = await this.#port.room();
+    const deletable = mayDelete ? this.#older().reduce((sum, { fileBytes }) => sum + fileBytes, 0) : 0;
+    const missing = bytes - spareBytes - deletable;
+    if (missing > 0)
+      throw new Error(`its disk lacks ${formatBytes(missing)} beside the space that is kept free for the log`);
+    await this.#makeRoom(bytes);
+  }
+
+  async #makeRoom(bytes: number): Promise<void> {
+    for (const backup of this.#older().toReversed()) {
+      if ((await this.#port.room()).spareBytes >= bytes) return;
+      await this.#remove(backup, 'room');
+    }
+  }
+
+  /** All here but the last good one, newest first. */
+  #older(): BackupNote[] {
+    return newestFirst(this.#backups, this.#port.nowUnixMs()).slice(1);
+  }
+
+  async #remove(backup: BackupNote, why: 'expired' | 'room'): Promise<void> {
+    this.#backups = this.#backups.filter((one) => one !== backup);
+    await this.#port.remove(backup, why);
+  }
+
+  #holding(): Holding {
+    const { revision } = this.#port.policy();
+    return {
+      memberSlot: this.#port.self.memberSlot,
+      leads: this.#port.standing().leads,
+      revision,
+      backups: [...this.#backups],
+      sentUnixMs: this.sentUnixMs(revision),
+      ownDiskOf: this.#sent.revision === revision ? this.#ownDiskOf : undefined,
+      doing: this.#doing,
+      failures: Object.fromEntries([...this.#failures].map(([task, { text }]) => [task, text])),
+    };
+  }
+
+  #overdue(): BackupTrouble | null {
+    const [everyMs, last] = [this.#everyMs, this.#lastAtUnixMs];
+    const graceMs = clamp(everyMs / 4, 120_000, 3_600_000);
+    const upMs = this.#port.nowMs() - this.#startedAtMs;
+    const ageMs = last === null ? upMs : this.#port.nowUnixMs() - last;
+    // A node that was down gets time to catch up.
+    if (ageMs <= everyMs + graceMs || upMs <= Math.min(graceMs, FIRST_AFTER_MS)) return null;
+    const since = last === null ? 'There is no backup' : `The last backup is ${formatDuration(roughly(ageMs))} old`;
+    return {
+      condition: 'backupOverdue',
+      text: `${since}, and one is due every ${formatDuration(everyMs)}.`,
+      nextStep: 'A backup needs a quorum. If the cluster has one, a test of the backups shows the cause.',
+    };
+  }
+}

@@ -1,0 +1,53 @@
+/** Finds out what is behind a folder for backups. Only small child processes touch it, because its mount may hang. */
+import { execFile } from 'node:child_process';
+import { readFile, stat } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+
+/** Long enough for an automounter and for disks that sleep. */
+const ANSWER_MS = 30_000;
+
+/** As `stat` names them. No two hosts mount one of these, even if this host exports it to the others. */
+const LOCAL_FILE_SYSTEMS = new Set(['ext2/ext3', 'xfs', 'btrfs', 'zfs', 'f2fs']);
+
+/** Whether the folder is on a local file system, or on that of the node's data or of `/`. Rejects if its mount hangs or is missing. */
+export async function isOnOwnDisk(
+  path: string,
+  { dataDir, signal, fstabPath = '/etc/fstab' }: { dataDir: string; signal: AbortSignal; fstabPath?: string },
+): Promise<boolean> {
+  const late = AbortSignal.timeout(ANSWER_MS);
+  const options = { signal: AbortSignal.any([signal, late]) };
+  const ask = (program: string, ...words: string[]) =>
+    promisify(execFile)(program, [...words, '--', path], options).then(
+      ({ stdout }) => stdout.trim(),
+      () => {
+        if (late.aborted)
+          throw new Error(`${path} gave no answer for ${formatDuration(ANSWER_MS)}; check its mount and its server`);
+        // The job meets the same error, and reports it.
+        return null;
+      },
+    );
+  // No cache answers these. A process that hangs may outlive SIGKILL, and a job would keep 70 MB at each attempt.
+  const type = await ask('stat', '--file-system', '--format=%T');
+  await ask('touch', '--no-create');
+  await ask('sync');
+  const missing = missingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
+    fstab: await readFile(fstabPath, 'utf8').catch(() => ''),
+    mounts: await readFile('/proc/self/mounts', 'utf8'),
+  });
+  if (missing !== null) throw new Error(`${missing} is in /etc/fstab, but is not mounted; mount it`);
+  const device = await ask('stat', '--dereference', '--format=%d');
+  const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
+  return LOCAL_FILE_SYSTEMS.has(type ?? '') || own.some(({ dev }) => String(dev) === device);
+}
+
+/** The mount point that should hold the path, if nothing is mounted there or further down. */
+export function missingMount(path: string, { fstab, mounts }: { fstab: string; mounts: string }): string | null {
+  const deepestIn = (table: string) =>
+    [...table.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)]
+      .map(([, point = '']) => point.replace(/\/+$/, ''))
+      .filter((point) => `${path}/`.startsWith(`${point}/`))
+      .reduce((a, b) => (b.length > a.length ? b : a), '');
+  const wanted = deepestIn(fstab);
+  return wanted.length > deepestIn(mounts).length ? wanted : null;
+}

@@ -1,0 +1,396 @@
+/** Connects the keeper, the shipper and the verifier to a running node: its disk, its state, the other members and its duties. */
+import { existsSync } from 'node:fs';
+import { stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
+import type { Logger } from 'pino';
+import type { SnapshotSource } from '../../server/api/port.ts';
+import { VERSION } from '../../shared/basics/version.ts';
+import type { AdminParams, AdminResult } from '../../shared/contract/calls/admin.ts';
+import { lackOf, type ReachedStore, reachedStoreOf } from '../../shared/contract/services/backup-jobs.ts';
+import {
+  BACKUP_FOLDER,
+  type BackupNote,
+  type BackupReport,
+  type BackupStore,
+  backupName,
+  backupNoteSchema,
+  DEFAULT_KEEP,
+  handlingOf,
+  locationOf,
+} from '../../shared/contract/services/backups.ts';
+import type { DutiesFile } from '../../shared/contract/services/duties.ts';
+import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
+import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { ShipperState } from '../../shared/contract/services/shipping.ts';
+import type { VerifierState } from '../../shared/contract/services/verification.ts';
+import type { TlsTexts } from '../../server/net/current-tls.ts';
+import { peerNodeIds } from '../../server/peer/identity.ts';
+import { answer, holdingOf } from './exchange.ts';
+import { FolderStore, leftoversIn } from './folder-store.ts';
+import { BackupKeeper, type KeeperPort } from './keeper.ts';
+import type { Policy } from './needs.ts';
+import { type LogSource, prepareTail, shipperOf } from './node-shipping.ts';
+import { NodeVerification } from './node-verification.ts';
+import { PRUNE_PIECES_MS } from './piece-jobs.ts';
+import { MOST_JOB_MS, runJob } from './run-job.ts';
+import { sendToStore } from './sender.ts';
+import type { LogShipper } from './shipper.ts';
+import { notesIn, removeBackup, writeNote } from './store.ts';
+
+export interface NodeBackupsParts {
+  readonly loaded: {
+    readonly config: Pick<NodeConfig, 'clusterId' | 'clusterName' | 'generation'>;
+    readonly self: MemberAddress;
+    readonly dataDir: string;
+    readonly dutiesPath: string;
+    readonly peerTls: TlsTexts;
+  };
+  readonly everyMs: number;
+  readonly duties: { follow(listener: (file: DutiesFile | null) => void): void };
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly standing: KeeperPort['standing'];
+  /** The other members that this node is connected to. */
+  readonly peers: () => readonly MemberAddress[];
+  readonly tell: (to: number, state: VerifierState) => void;
+  readonly stateBytes: () => number;
+  /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
+  readonly snapshot: () => Promise<SnapshotSource>;
+  /** null: the log does not follow the backups. */
+  readonly log: LogSource | null;
+}
+
+const MIB = 2 ** 20;
+/** The log grows to about the size of the state, and a new snapshot is written beside the two that are kept. */
+const STATES_FOR_LOG = 3;
+const SEGMENTS_BYTES = 128 * MIB;
+/** A share of the disk stays free too, so that backups alone do not make it nearly full. */
+const FREE_RATIO = 0.2;
+const MOST_FREE_BYTES = 8192 * MIB;
+/** The slowest rates at which a job counts as working. */
+const DISK_BYTES_PER_MS = 1024;
+const NETWORK_BYTES_PER_MS = 64;
+const LEAST_JOB_MS = 120_000;
+
+export class NodeBackups {
+  readonly #parts: NodeBackupsParts;
+  readonly #own: FolderStore;
+  readonly #keeper: BackupKeeper;
+  readonly #shipper: LogShipper | null;
+  readonly #verification: NodeVerification;
+  readonly #closed = new AbortController();
+  #dutiesChanged = new AbortController();
+  #wantedAfterUnixMs: number | null = null;
+  /** The time of the newest backup when the destination or the keys last changed. */
+  #replacedUnixMs = 0;
+  #duties: DutiesFile | null = null;
+  #notes: BackupNote[] = [];
+  #pruning: BackupReport['pruning'];
+  #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
+
+  constructor(parts: NodeBackupsParts) {
+    const { loaded, logger, standing } = parts;
+    this.#parts = parts;
+    this.#own = new FolderStore(join(loaded.dataDir, BACKUP_FOLDER));
+    const port: KeeperPort = {
+      self: loaded.self,
+      nowUnixMs: () => Date.now(),
+      nowMs: () => performance.now(),
+      policy: () => this.#policy(),
+      standing,
+      askOthers: async (lastAtUnixMs) => {
+        const voters = parts.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
+        const answers = await Promise.all(voters.map((peer) => holdingOf(peer, loaded.peerTls, lastAtUnixMs)));
+        return answers.filter((one) => one !== null);
+      },
+      held: () => this.#held(),
+      room: async () => ({ spareBytes: (await this.#disk()).spareBytes, stateBytes: parts.stateBytes() }),
+      take: (policy) => this.#take(policy),
+      copy: (note, from) => this.#copy(note, from),
+      send: (notes, policy) => this.#send(notes, policy),
+      remove: async ({ name }, why) => {
+        await removeBackup(this.#own, name);
+        if (why === 'room') logger.warn({ backup: name }, 'deleted a backup early, because the disk is short of space');
+      },
+      onFailure: (text) => this.#closed.signal.aborted || logger.warn(text),
+    };
+    this.#keeper = new BackupKeeper(port, parts.everyMs);
+    this.#shipper = parts.log && this.#shipperOn(parts.log, (text) => port.onFailure(text));
+    this.#verification = this.#verificationOn((text) => port.onFailure(text));
+    parts.duties.follow((file) => {
+      const hasChanged = this.#verification.follow(file?.duties.backups);
+      // The first duties of a node that has just started are no change.
+      const isStarting = this.#duties === null && this.#keeper.report().lookedAtUnixMs === 0;
+      if (hasChanged && !isStarting && file?.duties.backups?.store)
+        this.#replacedUnixMs = this.#keeper.report().lastAtUnixMs ?? 0;
+      this.#dutiesChanged.abort();
+      this.#dutiesChanged = new AbortController();
+      this.#duties = file;
+      this.#pruning = undefined;
+      this.#keeper.hurry();
+    });
+    void this.#run();
+  }
+
+  report(): BackupReport {
+    const handling = handlingOf(this.#duties?.duties.backups);
+    const revision = this.#duties?.duties.revision ?? 0;
+    const [atUnixMs, note] = [this.#keeper.sentUnixMs(revision), this.#keeper.sentNote(revision)];
+    const isOwn = note?.generationId === generationIdOf(this.#parts.loaded.config);
+    return {
+      ...this.#keeper.report(),
+      everyMs: this.#parts.everyMs,
+      handling,
+      ...(this.#pruning && { pruning: this.#pruning }),
+      ...(atUnixMs > 0 && { sent: { atUnixMs, ...(isOwn && { revision: note.revision }) } }),
+      ...(this.#shipper && handling.location !== null && { log: this.#shipper.report() }),
+      verification: this.#verification.verifier?.report(),
+    };
+  }
+
+  hear(from: number, call: { shipping: ShipperState } | { verification: VerifierState }): void {
+    if ('shipping' in call) this.#shipper?.hear(from, call.shipping);
+    else this.#verification.verifier?.hear(from, call.verification);
+  }
+
+  /** See `prepareTail`. The returned function never rejects. null: the log is not archived. */
+  prepareStop(): (() => Promise<void>) | null {
+    const { log, logger } = this.#parts;
+    if (log === null || this.#shipper === null || this.#duties?.duties.backups?.store === undefined) return null;
+    const sendTail = prepareTail(log, this.#shipper);
+    return () =>
+      sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
+  }
+
+  /** Old backups then make room for the log. */
+  onDiskFull(): void {
+    this.#keeper.hurry();
+  }
+
+  /** A node of this cluster has connected for backups. */
+  serve(socket: TLSSocket): void {
+    const claimed = peerNodeIds(socket);
+    if (!this.#parts.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
+    else void answer(socket, { folder: this.#own.location, holding: (last) => this.#keeper.answer(last) });
+  }
+
+  test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
+    if (this.#test?.testId !== testId) {
+      const ended = this.#takeAndVerify().catch(
+        (error: Error) => ({ state: 'failed', reason: error.message, lack: lackOf(error) }) as const,
+      );
+      this.#test = { testId, ended };
+    }
+    return Promise.race([this.#test.ended, sleep(timeoutMs, { state: 'running' } as const, { ref: false })]);
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #takeAndVerify(): Promise<AdminResult<'testBackup'>> {
+    const note = await this.#keeper.takeNow();
+    const { problems, verifiedBy } = await this.#verification.test();
+    const failed = problems.find(({ kind }) => kind !== 'ownDisk');
+    if (failed) return { state: 'failed', reason: failed.text, nextStep: failed.nextStep };
+    const isOnOwnDisk = this.report().ownDiskOf !== undefined;
+    const [local] = isOnOwnDisk ? [] : problems;
+    const warning = local ? `${local.text} ${local.nextStep}` : this.#pruning?.warning;
+    return { state: 'taken', note, isOnOwnDisk, warning, ...(problems.length === 0 && { verifiedBy }) };
+  }
+
+  async #run(): Promise<void> {
+    // The first look meets the same error, and reports it.
+    await this.#keeper.open().catch(() => undefined);
+    const ticks = setInterval(() => this.#tick(), 1000).unref();
+    if (this.#closed.signal.aborted) clearInterval(ticks);
+    this.#closed.signal.addEventListener('abort', () => clearInterval(ticks));
+  }
+
+  #tick(): void {
+    void this.#shipper?.tick();
+    const { verifier } = this.#verification;
+    this.#verification.tick();
+    // With a destination, even a new cluster takes its first backup at once.
+    const wanted =
+      verifier && this.#parts.standing().hasQuorum
+        ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#shipper?.backupWantedAfter ?? 0)
+        : null;
+    if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
+    this.#wantedAfterUnixMs = wanted;
+    void this.#keeper.tick();
+  }
+
+  #shipperOn(log: LogSource, onFailure: (text: string) => void): LogShipper {
+    const { loaded, peers, stateBytes } = this.#parts;
+    return shipperOf({
+      ...log,
+      self: loaded.self,
+      onFailure,
+      peers: () => peers().map(({ memberSlot }) => memberSlot),
+      duties: () => {
+        const { revision = 0, backups: { store } = {} } = this.#duties?.duties ?? {};
+        return this.#lacksDuties() ? null : { revision, location: store ? locationOf(store) : null };
+      },
+      sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
+      spareBytes: async () => (await this.#disk()).spareBytes - stateBytes(),
+      prepare: async (bytes) => {
+        const { store, recipients = [] } = this.#policy();
+        if (store === undefined) throw new Error('the store was given up');
+        const { verifier } = this.#verification;
+        const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
+        const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
+        return {
+          job: { store: this.#reached(store), recipients, ...(await this.#prepared()) },
+          limits: { timeoutMs, signal },
+          onWritten: (point) => verifier?.onWritten(point),
+        };
+      },
+    });
+  }
+
+  #verificationOn(onFailure: (text: string) => void): NodeVerification {
+    const { loaded, peers, standing, tell } = this.#parts;
+    return new NodeVerification({
+      self: loaded.self,
+      tell,
+      onFailure,
+      leads: () => standing().leads,
+      isOnlyMember: () => standing().voters.length === 1 && peers().length === 0,
+      peers: () => peers().map(({ memberSlot }) => memberSlot),
+      prepare: () => {
+        const { store } = this.#policy();
+        if (store === undefined) throw new Error('the store was given up');
+        const job = {
+          folder: loaded.dataDir,
+          store: this.#reached(store),
+          generationId: generationIdOf(loaded.config),
+        };
+        // The size of the archived log is unknown, and the job ends itself if nothing moves.
+        return { job, limits: this.#limits(MOST_JOB_MS) };
+      },
+    });
+  }
+
+  /** Without its duties, a node would leave backups in the clear, or delete some that are to be kept. */
+  #lacksDuties(): boolean {
+    return this.#duties === null && existsSync(this.#parts.loaded.dutiesPath);
+  }
+
+  #policy(): Policy {
+    const { loaded, everyMs } = this.#parts;
+    if (this.#lacksDuties())
+      throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
+    const { revision = 0, backups } = this.#duties?.duties ?? {};
+    return {
+      everyMs,
+      revision,
+      generationId: generationIdOf(loaded.config),
+      ...backups,
+      wantedAfterUnixMs: this.#wantedAfterUnixMs,
+    };
+  }
+
+  /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
+  async #held(): Promise<BackupNote[]> {
+    const own = this.#own;
+    const names = await own.names().catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return [];
+      throw error;
+    });
+    if (names.length === 0) return [];
+    const { clusterId } = this.#parts.loaded.config;
+    const noted = await notesIn(own, clusterId, { known: this.#notes });
+    this.#notes = [];
+    for (const note of noted)
+      if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
+    for (const name of leftoversIn(names, clusterId, this.#notes)) await removeBackup(own, name);
+    return [...this.#notes];
+  }
+
+  async #disk(): Promise<{ keepFreeBytes: number; spareBytes: number }> {
+    const { blocks, bavail, bsize } = await statfs(this.#parts.loaded.dataDir);
+    const forLog = STATES_FOR_LOG * this.#parts.stateBytes() + SEGMENTS_BYTES;
+    const keepFreeBytes = Math.max(forLog, Math.min(blocks * bsize * FREE_RATIO, MOST_FREE_BYTES));
+    return { keepFreeBytes, spareBytes: bavail * bsize - keepFreeBytes };
+  }
+
+  async #prepared(): Promise<{ folder: string; keepFreeBytes: number }> {
+    await this.#own.create();
+    return { folder: this.#own.location, keepFreeBytes: (await this.#disk()).keepFreeBytes };
+  }
+
+  async #take({ recipients = [] }: Policy): Promise<BackupNote> {
+    const { loaded, logger } = this.#parts;
+    const { clusterId, clusterName } = loaded.config;
+    const own = await this.#prepared();
+    const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
+    const source = await this.#parts.snapshot();
+    try {
+      const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
+      const about = { ...named, ...place, name: backupName(named), nodeName: loaded.self.name };
+      const printed = await runJob(
+        { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
+        { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },
+      );
+      const note = backupNoteSchema.parse(JSON.parse(printed));
+      await writeNote(this.#own, note);
+      logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');
+      return note;
+    } finally {
+      source.close();
+    }
+  }
+
+  async #copy(note: BackupNote, from: number): Promise<void> {
+    const peer = this.#parts.peers().find(({ memberSlot }) => memberSlot === from);
+    if (peer === undefined) throw new Error('the member that has it is no longer connected');
+    const { ca, cert, key } = this.#parts.loaded.peerTls;
+    const job = { kind: 'copy', ...(await this.#prepared()), note, peer, tls: { ca, cert, key } } as const;
+    await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
+  }
+
+  async #send(
+    notes: readonly BackupNote[],
+    { store, revision, keep = DEFAULT_KEEP }: Policy,
+  ): ReturnType<KeeperPort['send']> {
+    if (store === undefined) return { isOnOwnDisk: false };
+    const reached = this.#reached(store);
+    const { clusterId } = this.#parts.loaded.config;
+    const signed = notes.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
+    const sent = await sendToStore(
+      { kind: 'send', ...(await this.#prepared()), clusterId, notes: signed, store: reached, keep },
+      this.#limits(
+        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_PIECES_MS,
+      ),
+    );
+    this.#notePruning(sent.printed);
+    const [newest] = notes;
+    if (newest !== undefined && revision === this.#duties?.duties.revision)
+      this.#verification.verifier?.onWritten({
+        slot: newest.slot ?? 0,
+        revision: newest.revision,
+        untilUnixMs: newest.createdAtUnixMs,
+      });
+    return sent;
+  }
+
+  #reached(store: BackupStore): ReachedStore {
+    const reached = reachedStoreOf(store, this.#duties);
+    if (reached.kind === 's3' && reached.secretKey === '')
+      throw new Error(`the secret key for ${reached.url} is not set`);
+    return reached;
+  }
+
+  /** `reason` is empty if all went well. */
+  #notePruning(reason: string): void {
+    const warning = `The store could not be pruned: ${reason}. Let the nodes delete there, or let the store expire old backups itself.`;
+    if (reason !== '' && this.#pruning?.warning === undefined) this.#parts.logger.warn(warning);
+    this.#pruning = { atUnixMs: Date.now(), ...(reason !== '' && { warning }) };
+  }
+
+  #limits(forBytesMs: number) {
+    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, MOST_JOB_MS), signal: this.#closed.signal };
+  }
+}

@@ -1,0 +1,143 @@
+/** Connects the shipper to a running node: its log, its disk, the other members and the sender. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { JobOf, ReachedStore } from '../../shared/contract/services/backup-jobs.ts';
+import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import { type LogPoint, type ShipperState, storeEndsSchema } from '../../shared/contract/services/shipping.ts';
+import { type PieceHead, PieceWriter } from '../../shared/formats/piece-format.ts';
+import { EntryDamagedError } from '../../storage/errors.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { type JobLimits, tookTooLong } from './run-job.ts';
+import { sendToStore } from './sender.ts';
+import { type Cut, LogShipper, type ShipperPort } from './shipper.ts';
+
+/** What only the running node has. */
+export interface LogSource extends Pick<ShipperPort, 'nowUnixMs' | 'tell' | 'cut'> {
+  readonly generationId: string;
+  /** What this node has applied, without asking a quorum. */
+  readonly applied: () => Promise<Omit<Cut, 'untilUnixMs'>>;
+  /** A majority has confirmed this node's log. */
+  readonly isAgreed: () => boolean;
+  readonly log: Pick<Storage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
+  readonly standing: () => Pick<ShipperState, 'leads' | 'isAble'> & { readonly appliedUpTo: number };
+  /** Asks that the log be kept from this slot on, but not more of it than these bytes. null: nothing is needed. */
+  readonly keep: (wish: { readonly fromSlot: number; readonly mostBytes: number } | null) => void;
+  /** What is kept only for that. */
+  readonly keptBytes: () => number;
+}
+
+export interface ShippingParts extends LogSource, Pick<ShipperPort, 'self' | 'duties' | 'peers' | 'onFailure'> {
+  readonly sentUnixMs: () => number;
+  /** Free beyond what the log and a new backup need. */
+  readonly spareBytes: () => Promise<number>;
+  /** Gives a job what the present duties say. The signal ends the job when those change. */
+  readonly prepare: (bytes: number) => Promise<{
+    readonly job: Pick<JobOf<'sendPiece'>, 'folder' | 'keepFreeBytes' | 'recipients'> & {
+      readonly store: ReachedStore;
+    };
+    readonly limits: JobLimits;
+    readonly onWritten: (point: LogPoint) => void;
+  }>;
+}
+
+export const MOST_KEPT_BYTES = 2 ** 30;
+const MEASURE_EVERY_MS = 5000;
+/** Takes the node about a millisecond. */
+const READ_BYTES = 256 * 1024;
+/** The log notes that a slot is decided a moment after the slot is applied. */
+const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
+
+/** The whole stop must fit into the ten seconds that a service manager waits, and into half of `STOP_TURN_MS`. */
+const TAIL_MS = 5000;
+const CONFIRM_MS = 200;
+
+/**
+ * Call this when a node begins to stop, and the returned function when it has answered its last client. That archives every
+ * write that the node has acknowledged, or rejects with the reason.
+ */
+export function prepareTail(log: LogSource, shipper: LogShipper): () => Promise<void> {
+  // Neither may be possible later, because the other nodes may be stopping too.
+  const wasAgreed = log.isAgreed();
+  const confirmed = log.cut().then(
+    ({ untilUnixMs }) => untilUnixMs,
+    () => 0,
+  );
+  const send = async () => {
+    const untilUnixMs = await Promise.race([confirmed, sleep(CONFIRM_MS, 0)]);
+    if (wasAgreed || log.isAgreed()) await shipper.sendTail({ ...(await log.applied()), untilUnixMs });
+  };
+  const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(tookTooLong(TAIL_MS)));
+  return () => Promise.race([send(), giveUp()]);
+}
+
+export function shipperOf(parts: ShippingParts): LogShipper {
+  const { log, generationId } = parts;
+  let damagedSlot = 0;
+  let mostBytes = MOST_KEPT_BYTES;
+  let measureAtMs = 0;
+  const firstSlot = () => Math.max(log.firstSlot, damagedSlot + 1);
+  const measure = async () => {
+    measureAtMs = Number.POSITIVE_INFINITY;
+    // Half, so that the backups on this host keep room too.
+    const roomBytes = ((await parts.spareBytes().catch(() => 0)) + parts.keptBytes()) / 2;
+    mostBytes = Math.min(MOST_KEPT_BYTES, roomBytes);
+    measureAtMs = performance.now() + MEASURE_EVERY_MS;
+  };
+  async function* bytesOf(head: PieceHead) {
+    try {
+      yield* pieceBytes(head, log);
+    } catch (error) {
+      // Another node sends that part, or a backup covers it.
+      if (error instanceof EntryDamagedError) damagedSlot = error.slot;
+      throw error;
+    }
+  }
+  const send = async (from: number, { slot: lastSlot, ...cut }: Cut, isFirst: boolean) => {
+    const head = { ...cut, generationId, firstSlot: from, lastSlot };
+    if (lastSlot < from - 1) throw new Error(`the store has slot ${from - 1}, which this cluster has not reached`);
+    const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
+    await sendToStore(
+      { ...job, kind: 'sendPiece', piece: head, isFirst, sentBy: parts.self.memberSlot },
+      limits,
+      bytesOf(head),
+    );
+    onWritten({ slot: lastSlot, revision: cut.revision, untilUnixMs: cut.untilUnixMs });
+  };
+  // Until the duties are read, all of it may be needed.
+  parts.keep({ fromSlot: 1, mostBytes });
+  return new LogShipper({
+    ...parts,
+    nowMs: () => performance.now(),
+    standing: () => ({ ...parts.standing(), firstSlot: firstSlot(), sentUnixMs: parts.sentUnixMs() }),
+    bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), parts.standing().appliedUpTo),
+    list: async (sinceUnixMs) => {
+      const { job, limits } = await parts.prepare(0);
+      const { printed } = await sendToStore({ kind: 'findEnds', store: job.store, generationId, sinceUnixMs }, limits);
+      return storeEndsSchema.parse(JSON.parse(printed));
+    },
+    send,
+    keepFrom: (fromSlot) => {
+      if (fromSlot !== null && performance.now() >= measureAtMs) void measure();
+      parts.keep(fromSlot === null ? null : { fromSlot, mostBytes });
+    },
+  });
+}
+
+/** A chunk is valid until the next is requested. Throws what reading the log throws. */
+export async function* pieceBytes(head: PieceHead, log: Pick<Storage, 'readEntries'>): AsyncIterable<Uint8Array> {
+  const writer = new PieceWriter(head);
+  const memory = Buffer.allocUnsafeSlow(READ_BYTES);
+  const read = async (slot: number): Promise<Entry[]> => {
+    for (let waitedMs = 0; waitedMs < DECIDED.withinMs; waitedMs += DECIDED.lookEveryMs) {
+      const entries = await log.readEntries(slot, READ_BYTES, memory);
+      if (entries.length > 0) return entries.slice(0, head.lastSlot + 1 - slot);
+      await sleep(DECIDED.lookEveryMs);
+    }
+    throw new Error(`its disk does not have slot ${slot} yet`);
+  };
+  yield writer.start;
+  for (let slot = head.firstSlot; slot <= head.lastSlot; ) {
+    const entries = await read(slot);
+    slot += entries.length;
+    yield writer.add(entries);
+  }
+}

@@ -1,0 +1,153 @@
+/** What jobs do with the pieces of log in a store. */
+import { crc32 } from 'node:zlib';
+import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { piecesAfter } from '../../shared/contract/services/periods.ts';
+import {
+  type NamedPiece,
+  pieceFolderOf,
+  pieceNameStart,
+  readPieceName,
+} from '../../shared/contract/services/pieces.ts';
+import type { StoreEnds } from '../../shared/contract/services/shipping.ts';
+import { finishedNameOf } from './folder-store.ts';
+import { listReceipts, type Receipt, receiptName } from './receipts.ts';
+import { newestFirst } from './retention.ts';
+import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf } from './store.ts';
+
+/** Pieces and backups are dated by different clocks. */
+export const SKEW_MS = 600_000;
+/** Nodes of an earlier generation may still send backups too. */
+const NOTES_TRIED = 3;
+const REMOVED_AT_ONCE = 16;
+/** What is left then goes after the next backup. */
+export const PRUNE_PIECES_MS = 120_000;
+
+interface PieceOrder {
+  readonly name: string;
+  /** Missing: it gets no receipt. */
+  readonly sender?: Pick<Receipt, 'sentBy' | 'keyId'> | undefined;
+}
+
+/** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
+export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes: Bytes): Promise<void> {
+  const [sent, read] = [new Tally(), new Tally()];
+  async function* tallied() {
+    for await (const chunk of bytes) yield sent.add(chunk);
+    // Before the piece appears, so that a crash leaves no piece without its receipt.
+    if (sender) await store.write(receiptName({ name, ...sender, bytes: sent.bytes, crc: sent.crc }), []);
+  }
+  await store.write(name, tallied());
+  for await (const chunk of store.read(name)) read.add(chunk);
+  if (read.bytes === sent.bytes && read.crc === sent.crc) return;
+  if (await matchesReceipt(store, name, read)) return;
+  // A store that refuses to delete it must not hide the cause.
+  await store.remove(name).catch(() => undefined);
+  throw new Error(`${store.location} gave a piece back with other bytes than it was given`);
+}
+
+/** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */
+async function matchesReceipt(store: Store, name: string, { bytes, crc }: Tally): Promise<boolean> {
+  const piece = readPieceName(name);
+  if (piece === null) return false;
+  const { clusterId } = parseGenerationId(piece.generationId);
+  const receipts = await listReceipts(store, clusterId, { side: 'after', unixMs: piece.untilUnixMs });
+  return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
+}
+
+export class Tally {
+  bytes = 0;
+  crc = 0;
+
+  add(chunk: Uint8Array): Uint8Array {
+    // zlib may answer an empty buffer with its initial value.
+    if (chunk.length > 0) this.crc = crc32(chunk, this.crc);
+    this.bytes += chunk.length;
+    return chunk;
+  }
+}
+
+/** Lists only the pieces since that time or since the newest backup. Deletes what interrupted jobs have left among them. */
+export async function endsIn(store: Store, generationId: string, sinceUnixMs: number): Promise<StoreEnds> {
+  const { clusterId } = parseGenerationId(generationId);
+  const note = await newestNoteOf(store, generationId);
+  const from = pieceNameStart(
+    clusterId,
+    Math.max(0, Math.min(sinceUnixMs, note?.createdAtUnixMs ?? Infinity) - SKEW_MS),
+  );
+  const names = await store.namesIn(pieceFolderOf(clusterId), { after: from });
+  const pieces = names.flatMap((name) => readPieceName(name) ?? []).filter((one) => one.generationId === generationId);
+  const { slot = Infinity } = note ?? {};
+  const earlier = pieces
+    .filter(({ lastSlot }) => lastSlot <= slot)
+    .sort((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
+  const last = (note && piecesAfter(note, pieces).at(-1)) ?? earlier.at(-1);
+  for (const name of names.filter((one) => readPieceName(one) === null))
+    if ((pieceIn(name)?.untilUnixMs ?? Infinity) < (last?.untilUnixMs ?? 0))
+      await store.remove(name).catch(() => undefined);
+  return {
+    backup: note && { slot, revision: note.revision, untilUnixMs: note.createdAtUnixMs },
+    log: last ? { slot: last.lastSlot, revision: last.revision, untilUnixMs: last.untilUnixMs } : null,
+  };
+}
+
+async function newestNoteOf(store: Store, generationId: string): Promise<BackupNote | null> {
+  const there = notedIn(await store.names(), parseGenerationId(generationId).clusterId).filter(
+    ({ isThere }) => isThere,
+  );
+  for (const [age, { name }] of newestFirst(there, Date.now()).slice(0, NOTES_TRIED).entries()) {
+    const note = await noteOf(store, name).catch((error: unknown) => {
+      // An older one may be in an archive.
+      if (age === 0) throw error;
+    });
+    if (note?.generationId === generationId && note.slot !== undefined) return note;
+  }
+  return null;
+}
+
+export async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
+  return noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
+}
+
+/** Also for an unfinished file. */
+function pieceIn(name: string): NamedPiece | null {
+  return readPieceName(finishedNameOf(name));
+}
+
+/** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */
+export async function prunePieces(store: Store, oldest: NamedBackup): Promise<string | null> {
+  const { clusterId, createdAtUnixMs } = oldest;
+  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  try {
+    const names = await store.namesIn(pieceFolderOf(clusterId), { before: pieceNameStart(clusterId, createdAtUnixMs) });
+    const note = names.length === 0 ? null : await noteOf(store, oldest.name).catch(() => null);
+    // The slots decide, because the backup's clock may have been ahead.
+    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedPiece) =>
+      generationId === note?.generationId ? lastSlot <= (note.slot ?? 0) : untilUnixMs < createdAtUnixMs - SKEW_MS;
+    const expired = names.filter((name) => {
+      const piece = pieceIn(name);
+      return piece !== null && isExpired(piece);
+    });
+    await removeUntil(store, expired, untilMs);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Only the segments after the newest backup are verified. Returns why the deletion has failed, or null. */
+export async function pruneReceipts(store: Store, { clusterId, createdAtUnixMs }: NamedBackup): Promise<string | null> {
+  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  try {
+    const receipts = await listReceipts(store, clusterId, { side: 'before', unixMs: createdAtUnixMs - SKEW_MS });
+    await removeUntil(store, receipts.map(receiptName), untilMs);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+async function removeUntil(store: Store, names: readonly string[], untilMs: number): Promise<void> {
+  for (let at = 0; at < names.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
+    await Promise.all(names.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
+}

@@ -1,0 +1,45 @@
+/** Decides which backups are kept. Pure, so every node and the store come to the same result. */
+import type { Keep } from '../../shared/contract/services/backups.ts';
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** 1970 began on a Thursday, and weeks begin on Monday. */
+const WEEK_SHIFT_MS = 3 * DAY_MS;
+const NEWEST_KEPT = 3;
+/** Clocks of hosts may differ by this much. */
+const SKEW_MS = 300_000;
+
+interface Dated {
+  readonly name: string;
+  readonly createdAtUnixMs: number;
+}
+
+/** Each backup once, newest first, without those that a wrong clock has dated in the future. */
+export function newestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: number): T[] {
+  return [...new Map(backups.map((one) => [one.name, one])).values()]
+    .filter(({ createdAtUnixMs }) => createdAtUnixMs <= nowUnixMs + SKEW_MS)
+    .sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs);
+}
+
+/**
+ * Names of the backups to delete. Kept are the newest three and the first of each hour, day and week (UTC). Hours count
+ * back from the newest backup; days and weeks count only if they have one. So a time without backups deletes nothing.
+ * The current hour, day and week do not count, so four weeks reach back at least 28 days.
+ * Leaving some backups out of the list never makes another one expire.
+ */
+export function expiredOf(backups: readonly Dated[], keep: Keep, nowUnixMs: number): Set<string> {
+  const sorted = newestFirst(backups, nowUnixMs);
+  const firstOfEach = (durationMs: number, shiftMs = 0) => [
+    ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / durationMs), one])),
+  ];
+  const withCurrent = (count: number) => (count === 0 ? 0 : count + 1);
+  const hours = firstOfEach(HOUR_MS);
+  const lastHour = hours[0]?.[0] ?? 0;
+  const firsts = [
+    ...hours.filter(([hour]) => hour > lastHour - withCurrent(keep.hours)),
+    ...firstOfEach(DAY_MS).slice(0, withCurrent(keep.days)),
+    ...firstOfEach(7 * DAY_MS, WEEK_SHIFT_MS).slice(0, withCurrent(keep.weeks)),
+  ];
+  const kept = new Set([...sorted.slice(0, NEWEST_KEPT), ...firsts.map(([, one]) => one)]);
+  return new Set(sorted.filter((one) => !kept.has(one)).map(({ name }) => name));
+}

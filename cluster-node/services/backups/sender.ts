@@ -1,0 +1,105 @@
+/**
+ * Sends backups and pieces of log to the store. A node's sandbox must not contain a share: it would keep a replaced mount, and could not
+ * be set up while the server is dead. So in the system place the node connects to a socket, for which systemd starts
+ * `synod-node send` with the host's present mounts. The question is the job's input, and the answer is JSON.
+ */
+import { once } from 'node:events';
+import { connect, Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as z from 'zod';
+import {
+  type BackupJob,
+  backupJobSchema,
+  type JobOf,
+  jobLine,
+  SENDER_VARIABLE,
+} from '../../shared/contract/services/backup-jobs.ts';
+import { written } from './exchange.ts';
+import { firstLine, upToEnd, withEnd } from './job-input.ts';
+import { isOnOwnDisk } from './mounts.ts';
+import { type JobLimits, MOST_JOB_MS, runJob, tookTooLong } from './run-job.ts';
+import type { Bytes } from './store.ts';
+
+const LAST_WORD_MS = 2000;
+
+const sentSchema = z.object({ printed: z.string(), isOnOwnDisk: z.boolean() });
+type Sent = z.infer<typeof sentSchema>;
+const answerSchema = z.union([sentSchema, z.object({ reason: z.string() })]);
+
+const STORE_JOBS = ['send', 'sendPiece', 'findEnds', 'checkChain'] as const;
+type StoreJob = JobOf<(typeof STORE_JOBS)[number]>;
+const isStoreJob = (job: BackupJob): job is StoreJob => STORE_JOBS.some((kind) => kind === job.kind);
+
+/** `piece`: the bytes for `sendPiece`; a chunk needs to be valid only until the next is requested. Rejects with the reason. */
+export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Bytes): Promise<Sent> {
+  const path = process.env[SENDER_VARIABLE];
+  if (path === undefined || job.store.kind !== 'folder') return sendFromHere(job, limits, piece);
+  const late = AbortSignal.timeout(Math.ceil(limits.timeoutMs));
+  const socket = connect({ path, signal: AbortSignal.any([limits.signal, late]) });
+  socket.write(jobLine(job));
+  let unread: Error | undefined;
+  const feed = async () => {
+    for await (const chunk of piece ? withEnd(piece) : []) await written(socket, chunk);
+  };
+  feed().catch((error: Error) => {
+    // Otherwise the sender has ended the connection, and says why.
+    if (socket.writable) socket.destroy((unread = error));
+  });
+  const answer = await text(socket)
+    .then((json) => answerSchema.parse(JSON.parse(json)))
+    .catch(({ code = 'no answer' }: NodeJS.ErrnoException) => {
+      if (late.aborted) throw tookTooLong(limits.timeoutMs);
+      throw (
+        unread ??
+        new Error(
+          `the sender at ${path} does not work (${code}); apply the cluster's plan, and if that is empty, see \`journalctl -u 'synod_send-*'\``,
+        )
+      );
+    });
+  if ('reason' in answer) throw new Error(answer.reason);
+  return answer;
+}
+
+async function sendFromHere(job: StoreJob, limits: JobLimits, piece: Bytes | undefined): Promise<Sent> {
+  const { store } = job;
+  return {
+    isOnOwnDisk:
+      (job.kind === 'send' || (job.kind === 'checkChain' && job.checksMount)) &&
+      store.kind === 'folder' &&
+      (await isOnOwnDisk(store.path, { dataDir: job.folder, signal: limits.signal })),
+    printed: await runJob(job, { ...limits, ...(piece && { input: withEnd(piece) }) }),
+  };
+}
+
+/** `synod-node send`. Standard input is the connection, and the job ends when the node closes it. */
+export async function runSender(): Promise<number> {
+  const socket = new Socket({ fd: 0 });
+  const closed = new AbortController();
+  socket.on('close', () => closed.abort());
+  // The node reports a broken connection.
+  socket.on('error', () => undefined);
+  const { line, rest } = await firstLine(chunksOf(socket));
+  const job = backupJobSchema.parse(JSON.parse(line));
+  if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a folder');
+  const limits = { timeoutMs: MOST_JOB_MS, signal: closed.signal };
+  const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? upToEnd(rest) : undefined).catch(
+    ({ message }: Error) => ({ reason: message }),
+  );
+  if (closed.signal.aborted) return 0;
+  await written(socket, Buffer.from(JSON.stringify(answer)));
+  // systemd holds the connection open for as long as a process hangs in the mount.
+  await once(socket.end(), 'finish');
+  // A node that still writes would get an error instead of the answer.
+  socket.unpipe().resume();
+  await sleep(LAST_WORD_MS, null, { signal: closed.signal }).catch(() => undefined);
+  return 0;
+}
+
+/** The socket goes on reading after the last chunk that is asked for, so its end is noticed. */
+function chunksOf(socket: Socket): AsyncIterable<Buffer> {
+  const chunks = new PassThrough();
+  socket.on('close', () => chunks.end());
+  return socket.pipe(chunks, { end: false }).iterator({ destroyOnReturn: false });
+}

@@ -1,0 +1,245 @@
+/**
+ * Lets the chosen log follow the backups to their store. No node is in charge, and none keeps a note: each tells the others
+ * how far the store has come, and the first in line sends the next piece from its own log. If nobody knows, it lists the
+ * store. Two nodes that do not hear each other may both send, which does no harm.
+ */
+import type { BackupTrouble, LogReport } from '../../shared/contract/services/backups.ts';
+import type { LogPoint, Progress, ShipperState, StoreEnds } from '../../shared/contract/services/shipping.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { type PeerLinks, PeerStates } from './peer-states.ts';
+import {
+  backupWantedAfter,
+  IDLE_EVERY_MS,
+  lastFailureOf,
+  PIECE_EVERY_MS,
+  restorableIn,
+  resumeAt,
+  type Situation,
+  type Step,
+  sentUnixMsOf,
+  stepOf,
+} from './shipping-plan.ts';
+
+/** Where a piece can end. Only the machine knows revision and checksum, and only for the slot that it is at. */
+export interface Cut extends LogPoint {
+  readonly checksum: number;
+}
+
+/** Everything outside the shipper. Calls reject with a reason for the operator. */
+export interface ShipperPort extends PeerLinks<ShipperState> {
+  readonly self: { readonly memberSlot: number; readonly name: string };
+  nowUnixMs(): number;
+  /** `location` null: there is no store. null: the duties are not known. */
+  duties(): { readonly revision: number; readonly location: string | null } | null;
+  standing(): Pick<ShipperState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
+  /** About how much of the log follows this slot. */
+  bytesAfter(slot: number): number;
+  /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
+  cut(): Promise<Cut>;
+  /** Pieces before that time are of no interest. */
+  list(sinceUnixMs: number): Promise<StoreEnds>;
+  /** `isFirst`: it follows a backup, and not another piece. */
+  send(firstSlot: number, cut: Cut, isFirst: boolean): Promise<void>;
+  /** The log should be kept from this slot on. null: none of it is needed. */
+  keepFrom(slot: number | null): void;
+  onFailure(text: string): void;
+}
+
+/** A piece ends after this much of the log, whose records are larger than its own. */
+const PIECE_BYTES = 64 * 2 ** 20;
+/** Far more than a node keeps. */
+const MOST_CUTS = 64;
+/** A node that has failed stays at the end of the line for this long. */
+const FAILURE_KEPT_MS = 3_600_000;
+const TROUBLE_AFTER_MS = 120_000;
+
+export class LogShipper {
+  readonly #port: ShipperPort;
+  readonly #peers: PeerStates<ShipperState>;
+  #revision = 0;
+  #progress: Progress | null = null;
+  /** Ascending. They divide what waits for the store into pieces. */
+  #cuts: Cut[] = [];
+  #isCutting = false;
+  #isBusy = false;
+  #failure: ShipperState['failure'] = null;
+  #lateSinceMs: number;
+  #trouble: BackupTrouble | null = null;
+
+  constructor(port: ShipperPort) {
+    this.#port = port;
+    this.#peers = new PeerStates(port);
+    this.#lateSinceMs = port.nowMs();
+  }
+
+  hear(from: number, state: ShipperState): void {
+    this.#peers.hear(from, state);
+    const { progress } = state;
+    if (progress === null || progress.location !== this.#port.duties()?.location) return;
+    if (progress.location !== this.#progress?.location || progress.version > this.#progress.version)
+      this.#progress = progress;
+  }
+
+  /** Call this every second, also while the last call is running. Never rejects. */
+  async tick(): Promise<void> {
+    const port = this.#port;
+    const duties = port.duties();
+    if (duties === null) return port.keepFrom(1);
+    const { revision, location } = duties;
+    const isForgiven = port.nowUnixMs() - (this.#failure?.atUnixMs ?? 0) > FAILURE_KEPT_MS;
+    if (revision !== this.#revision || isForgiven) this.#failure = null;
+    if (this.#progress?.location !== location) this.#progress = null;
+    this.#revision = revision;
+    this.#peers.tell(this.#state());
+    if (location === null) {
+      [this.#trouble, this.#lateSinceMs] = [null, port.nowMs()];
+      return port.keepFrom(null);
+    }
+    const situation = this.#situation();
+    const { appliedUpTo } = port.standing();
+    // Where this node could go on. After a gap it keeps all that it can, for the backup that is on its way.
+    const after = situation.progress && resumeAt(situation.progress, situation.shippers.slice(0, 1));
+    port.keepFrom((after?.slot ?? 0) + 1);
+    this.#judge(situation);
+    this.#cuts = this.#cuts.filter(({ slot }) => slot > (after?.slot ?? 0)).slice(-MOST_CUTS);
+    const own = { memberSlot: port.self.memberSlot, appliedUpTo, fullAtSlot: this.#cuts[0]?.slot ?? 0 };
+    const step = this.#knowsLatestDuties() ? stepOf(situation, own) : null;
+    await (step === null ? this.#cutIfFull(after?.slot ?? 0) : this.#take(step, location));
+  }
+
+  /**
+   * Sends the log up to `cut` at once, whoever is first in line, because this node is about to stop and the others may be
+   * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
+   */
+  async sendTail(cut: Cut): Promise<void> {
+    const { progress, shippers } = this.#situation();
+    if (progress === null || progress.location !== this.#port.duties()?.location || !this.#knowsLatestDuties()) return;
+    const after = resumeAt(progress, shippers.slice(0, 1));
+    if (after === null || cut.slot <= after.slot) return;
+    const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
+    await this.#port.send(after.slot + 1, { ...cut, untilUnixMs }, after !== progress.log);
+  }
+
+  /** See `backupWantedAfter`. */
+  get backupWantedAfter(): number | null {
+    return backupWantedAfter(this.#situation());
+  }
+
+  report(): LogReport {
+    const progress = this.#progress;
+    return {
+      version: progress?.version ?? 0,
+      ...(progress && { restorable: restorableIn(progress) }),
+      trouble: this.#trouble,
+    };
+  }
+
+  #state(): ShipperState {
+    const { leads, isAble, firstSlot, sentUnixMs } = this.#port.standing();
+    const work = { progress: this.#progress, isBusy: this.#isBusy, failure: this.#failure };
+    return { revision: this.#revision, leads, isAble, firstSlot, sentUnixMs, ...work };
+  }
+
+  #situation(): Situation {
+    const own = { ...this.#state(), memberSlot: this.#port.self.memberSlot };
+    const shippers = [own, ...this.#peers.others.filter(({ revision }) => revision === own.revision)];
+    return { shippers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
+  }
+
+  /** With earlier duties, this node might not encrypt, or send to a store that was given up. */
+  #knowsLatestDuties(): boolean {
+    return !this.#peers.awaitsNewcomer && this.#peers.others.every(({ revision }) => revision <= this.#revision);
+  }
+
+  /** Every node does this, because any of them may be the one that sends after an outage. */
+  async #cutIfFull(sentSlot: number): Promise<void> {
+    const port = this.#port;
+    if (this.#isCutting || port.bytesAfter(this.#cuts.at(-1)?.slot ?? sentSlot) < PIECE_BYTES) return;
+    this.#isCutting = true;
+    const cut = await port.cut().catch(() => null);
+    if (cut !== null) this.#cuts.push(cut);
+    this.#isCutting = false;
+  }
+
+  async #take(step: Step, location: string): Promise<void> {
+    const port = this.#port;
+    const revision = this.#revision;
+    this.#isBusy = true;
+    this.#peers.tell(this.#state());
+    try {
+      const progress = await (step.kind === 'list' ? this.#list(location) : this.#send(step.after));
+      const version = Math.max((this.#progress?.version ?? 0) + 1, port.nowUnixMs());
+      if (location === port.duties()?.location) this.#progress = { ...progress, location, version };
+    } catch (error) {
+      const text = `${port.self.name} could not send the log to the store: ${(error as Error).message.replace(/\.$/, '')}.`;
+      if (revision !== port.duties()?.revision) return;
+      if (text !== this.#failure?.text) port.onFailure(text);
+      this.#failure = { text, atUnixMs: port.nowUnixMs(), version: this.#progress?.version ?? 0 };
+    } finally {
+      this.#isBusy = false;
+      this.#peers.tell(this.#state());
+    }
+  }
+
+  async #list(location: string): Promise<Omit<Progress, 'version'>> {
+    const { shippers, progress: before, nowUnixMs } = this.#situation();
+    const listed = { atUnixMs: nowUnixMs, sentUnixMs: sentUnixMsOf(shippers) };
+    const ends = await this.#port.list((before?.log ?? before?.backup)?.untilUnixMs ?? 0);
+    const { misses = 0 } = before ?? {};
+    const isNewMiss =
+      misses === 0
+        ? resumeAt(ends, this.#situation().shippers) === null
+        : listed.sentUnixMs > (before?.listed.sentUnixMs ?? 0);
+    return { ...ends, location, listed, misses: misses + Number(isNewMiss) };
+  }
+
+  async #send(after: LogPoint): Promise<Progress> {
+    const before = this.#progress as Progress;
+    // Also for a cut from earlier, this proves that the node's log is still the cluster's.
+    const now = await this.#port.cut();
+    const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
+    await this.#port.send(after.slot + 1, cut, after !== before.log);
+    this.#failure = null;
+    const misses = after === before.log && cut === now ? 0 : before.misses;
+    return { ...before, log: { slot: cut.slot, revision: cut.revision, untilUnixMs: cut.untilUnixMs }, misses };
+  }
+
+  /** A trouble keeps its condition until it ends, so that one outage gives one alert. */
+  #judge({ shippers, progress, nowUnixMs }: Situation): void {
+    const { appliedUpTo, isAble } = this.#port.standing();
+    const log = progress?.log ?? null;
+    const allowedMs = PIECE_EVERY_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_EVERY_MS : PIECE_EVERY_MS);
+    const isInTime = log !== null && nowUnixMs - log.untilUnixMs < allowedMs;
+    const failure = lastFailureOf(shippers);
+    const hasFailed = failure !== null && failure.version >= (progress?.version ?? 0);
+    const isStuck = progress !== null && resumeAt(progress, shippers) === null;
+    // The first backup may take long, and has troubles of its own.
+    const awaitsFirst = isStuck && log === null && !hasFailed;
+    if (isInTime) this.#trouble = null;
+    // Without a quorum nothing is written.
+    if (isInTime || awaitsFirst || !isAble) this.#lateSinceMs = this.#port.nowMs();
+    if (this.#port.nowMs() - this.#lateSinceMs < TROUBLE_AFTER_MS) return;
+    const isRecent = failure !== null && failure.atUnixMs > (log?.untilUnixMs ?? 0);
+    const cause = hasFailed || (isRecent && !isStuck) ? failure?.text : undefined;
+    const condition = this.#trouble?.condition ?? (cause === undefined ? 'backupOverdue' : 'backupFailed');
+    this.#trouble = { condition, ...sayTrouble(cause, isStuck) };
+  }
+}
+
+function sayTrouble(cause: string | undefined, isStuck: boolean): Omit<BackupTrouble, 'condition'> {
+  const gap = 'The nodes no longer have all that the store lacks, so its log has a gap.';
+  if (cause !== undefined)
+    return {
+      text: isStuck ? `${cause} ${gap}` : cause,
+      nextStep: `Remove the cause. The nodes then ${isStuck ? 'end the gap with a backup' : 'send the rest'} by themselves.`,
+    };
+  if (isStuck)
+    return {
+      text: gap,
+      nextStep: 'The next backup ends it. The nodes take one by themselves, and a test of the backups does so at once.',
+    };
+  return {
+    text: `The log in the store is more than ${formatDuration(TROUBLE_AFTER_MS)} behind.`,
+    nextStep: 'Check that the way to the store carries more than the clients write.',
+  };
+}

@@ -1,0 +1,163 @@
+/** Real verifiers in virtual time. Each node sees one of several disks at the destination's path. */
+import { expect, it } from 'vitest';
+import { backupTroubleIn } from '../../shared/contract/services/backups.ts';
+import { bestReading, type Chain } from '../../shared/contract/services/verification.ts';
+import type { CheckResult } from './verification-problems.ts';
+import { RecoveryVerifier } from './verifier.ts';
+
+const START = Date.parse('2026-11-02T00:00:00Z');
+
+class Site {
+  seconds = 0;
+  slot = 0;
+  /** The member slot of each check. */
+  readonly checks: number[] = [];
+  readonly chains = new Map<string, Chain>();
+  readonly verifiers = new Map<number, RecoveryVerifier>();
+  readonly disks: string[];
+  /** The member whose host exports the share. */
+  exporter = 0;
+  flaw: CheckResult | null = null;
+
+  constructor(disks: string[], skewMs = 0) {
+    this.disks = disks;
+    const slots = disks.map((_, at) => at + 1);
+    for (const memberSlot of slots) {
+      const verifier = new RecoveryVerifier(
+        {
+          self: { memberSlot, name: `node-${memberSlot}` },
+          nowMs: () => this.seconds * 1000,
+          nowUnixMs: () => START + this.seconds * 1000 + memberSlot * skewMs,
+          leads: () => memberSlot === 1,
+          isOnlyMember: () => disks.length === 1,
+          peers: () => slots.filter((one) => one !== memberSlot),
+          tell: (to, state) => this.verifiers.get(to)?.hear(memberSlot, state),
+          onFailure: () => undefined,
+          check: async () => {
+            this.checks.push(memberSlot);
+            const chain = this.chains.get(disks[memberSlot - 1] ?? '');
+            return (
+              this.flaw ?? {
+                ...(chain ? { kind: 'intact', chain } : { kind: 'empty' }),
+                isOnOwnDisk: this.exporter === memberSlot,
+              }
+            );
+          },
+        },
+        { location: '/mnt', keyId: 'none' },
+      );
+      this.verifiers.set(memberSlot, verifier);
+    }
+  }
+
+  async write(lastWriter: number): Promise<this> {
+    const end = { slot: ++this.slot, revision: this.slot, untilUnixMs: START + this.seconds * 1000 };
+    this.chains.set(this.disks[lastWriter - 1] ?? '', { backup: 'first', end, lastWriter });
+    this.verifiers.get(lastWriter)?.onWritten(end);
+    return this.pass(10);
+  }
+
+  async pass(seconds: number): Promise<this> {
+    for (const end = this.seconds + seconds; this.seconds < end; this.seconds++)
+      await Promise.all([...this.verifiers.values()].map((one) => one.tick()));
+    return this;
+  }
+
+  get reading() {
+    return bestReading([...this.verifiers.values()].map((one) => one.report()));
+  }
+
+  get verifiedSlot() {
+    return this.reading?.isSecondHost ? this.reading.chain.end.slot : null;
+  }
+
+  get trouble() {
+    const calm = { lastAtUnixMs: 0, trouble: null, lookedAtUnixMs: 0, isSettled: true };
+    return backupTroubleIn([...this.verifiers.values()].map((one) => ({ ...calm, verification: one.report() })))?.text;
+  }
+}
+
+const shared = () => ['share', 'share', 'share'];
+const BROKEN = { kind: 'broken', reason: 'it is damaged', backupAtUnixMs: START, isOnOwnDisk: false } as const;
+
+it.for([0, 60_000, -60_000])(
+  'has each file checked once, by the other follower, with clocks %i ms apart',
+  async (skewMs) => {
+    const site = await new Site(shared(), skewMs).write(2);
+    expect(site.checks.splice(0).sort((a, b) => a - b)).toEqual([1, 2, 3]);
+    for (const writer of [2, 2, 3]) await site.write(writer);
+    expect([site.checks, site.verifiedSlot, site.trouble]).toEqual([[3, 3, 2], 4, undefined]);
+  },
+);
+
+it('verifies nothing on local disks, and reports that until a share is mounted', async () => {
+  const site = await new Site(['a', 'b', 'c']).write(2);
+  expect([site.verifiedSlot, site.trouble]).toEqual([null, undefined]);
+  await site.pass(120);
+  expect([site.verifiedSlot, site.trouble]).toEqual([null, expect.stringContaining('not shared')]);
+  expect(site.verifiers.get(1)?.backupWantedAfterUnixMs).toBe(0);
+  site.disks.fill('share');
+  await (await site.write(2)).pass(60);
+  expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
+});
+
+it('keeps the recovery point of two hosts while it reports the third', async () => {
+  const site = await new Site(['share', 'share', 'own']).write(2);
+  for (let second = 0; second < 200; second++) expect((await site.pass(1)).verifiedSlot).toBe(1);
+  expect(site.trouble).toMatch(/^node-3 does not see/);
+});
+
+it('finds damage on an idle cluster within ten minutes, withdraws the recovery point and asks for a backup', async () => {
+  const site = await new Site(shared()).write(2);
+  site.flaw = BROKEN;
+  await site.pass(600);
+  expect([site.reading, site.verifiers.get(1)?.backupWantedAfterUnixMs]).toEqual([null, START]);
+  site.flaw = null;
+  await (await site.write(2)).pass(200);
+  expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
+});
+
+it('asks for ever fewer backups if they do not help', async () => {
+  const site = await new Site(['own']).write(1);
+  expect(site.reading).toMatchObject({ isSecondHost: false });
+  const wanted = new Set<number | undefined>();
+  for (let minute = 0; minute < 120; minute++) {
+    site.flaw = { ...BROKEN, backupAtUnixMs: START + minute };
+    wanted.add((await site.pass(60)).verifiers.get(1)?.backupWantedAfterUnixMs);
+  }
+  expect(wanted.size).toBe(7);
+});
+
+it('has every node check on request', async () => {
+  const site = await new Site(shared()).write(2);
+  site.disks[0] = 'own';
+  const answer = site.verifiers.get(2)?.request();
+  expect(answer?.()).toBeNull();
+  await site.pass(5);
+  expect(answer?.()).toMatchObject([{ kind: 'notShared' }]);
+});
+
+it('checks nothing beside a node of an earlier release', async () => {
+  const site = new Site(shared());
+  site.verifiers.delete(1);
+  await site.write(2);
+  expect([site.checks, site.verifiers.get(2)?.request()()]).toEqual([[], []]);
+});
+
+it('tells all nodes that a member exports the share, until that member finds otherwise', async () => {
+  const site = new Site(shared());
+  site.exporter = 1;
+  await (await site.write(2)).pass(120);
+  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([1, expect.stringContaining('local disk')]);
+  site.exporter = 0;
+  await site.pass(600);
+  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);
+});
+
+it('reports outdated files only if a new backup has not helped', async () => {
+  const site = new Site(shared());
+  site.flaw = { ...BROKEN, kind: 'outdated' };
+  expect((await (await site.write(2)).pass(300)).trouble).toBeUndefined();
+  site.flaw = { ...site.flaw, backupAtUnixMs: START + 1 };
+  expect((await site.pass(60)).trouble).toContain('cannot verify');
+});

@@ -1,0 +1,217 @@
+/**
+ * Verifies the recovery point. A node that reads back its own file has not shown that the file has left its host. So after
+ * each backup and each archived segment, another node checks the whole chain at the destination. Every node also checks when
+ * it starts, when the destination or the keys change, and on an operator's request. A new backup repairs a broken chain.
+ */
+import type { LogPoint } from '../../shared/contract/services/shipping.ts';
+import {
+  bestReading,
+  type Chain,
+  type VerificationFacts,
+  type VerificationProblem,
+  type VerificationReport,
+  type VerifierState,
+} from '../../shared/contract/services/verification.ts';
+import { followersFirst, type PeerLinks, PeerStates } from './peer-states.ts';
+import { type CheckResult, comparePoints, problemOf } from './verification-problems.ts';
+
+/** Everything outside the verifier. */
+export interface VerifierPort extends PeerLinks<VerifierState> {
+  readonly self: { readonly memberSlot: number; readonly name: string };
+  nowUnixMs(): number;
+  leads(): boolean;
+  isOnlyMember(): boolean;
+  /** Never rejects. */
+  check(order: { known: Chain | null; checksMount: boolean }): Promise<CheckResult>;
+  onFailure(text: string): void;
+}
+
+/** Without new files, the chain is checked this often. */
+const CHECK_EVERY_MS = 600_000;
+const RETRY = { firstMs: 5000, maxMs: 60_000 };
+/** A new backup usually repairs a chain sooner. */
+const LASTING_AFTER_MS = 120_000;
+/** If a new backup has not helped, the wait for the next begins with this and doubles. */
+const BACKUP_BACKOFF_MS = 120_000;
+
+/** It serves one destination and one set of keys. */
+export class RecoveryVerifier {
+  readonly target: string;
+  readonly #port: VerifierPort;
+  readonly #location: string;
+  readonly #peers: PeerStates<VerifierState>;
+  #facts: VerificationFacts = {
+    written: null,
+    reading: null,
+    ownDisk: { version: 0 },
+    doubtedVersion: 0,
+    requestedVersion: 0,
+    backupWantedAfterUnixMs: 0,
+  };
+  #version = 0;
+  #checkedVersion = 0;
+  #isBusy = false;
+  #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
+  /** The last intact chain that this node has read. Its retries do not download that again. */
+  #lastChain: Chain | null = null;
+  #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
+
+  constructor(port: VerifierPort, { location, keyId }: { location: string; keyId: string }) {
+    this.target = `${keyId} ${location}`;
+    this.#port = port;
+    this.#location = location;
+    this.#peers = new PeerStates(port);
+  }
+
+  hear(from: number, state: VerifierState): void {
+    this.#peers.hear(from, state);
+    if (state.target !== this.target) return;
+    this.#version = Math.max(this.#version, state.checkedVersion);
+    this.#learn(state.facts);
+  }
+
+  /** This node has sent a backup or a segment. */
+  onWritten(point: LogPoint): void {
+    this.#learn({ written: { point, by: this.#port.self.name, version: this.#nextVersion() } });
+    this.#peers.tell(this.#state());
+  }
+
+  /** Call this every second, also while the last call is running. Never rejects. */
+  async tick(): Promise<void> {
+    this.#peers.tell(this.#state());
+    const { written, reading, requestedVersion } = this.#facts;
+    if (written === null || this.#isBusy || this.#hasSilentPeer()) return;
+    const isOwnDue =
+      this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= (this.#failure?.retryAtMs ?? Infinity);
+    const next = this.#nextInLine(written);
+    // The others wait for a first reading, so that only one node downloads the backup.
+    const mayGoAhead = next === undefined || reading !== null;
+    if (next !== this.#port.self.memberSlot && !(isOwnDue && mayGoAhead)) return;
+    this.#isBusy = true;
+    await this.#check(written, isOwnDue || this.#failure !== null);
+    this.#isBusy = false;
+    this.#peers.tell(this.#state());
+  }
+
+  /** Asks every node to check. The returned function gives their problems, or null until all have answered. */
+  request(): () => VerificationProblem[] | null {
+    const version = this.#nextVersion();
+    this.#learn({ requestedVersion: version, doubtedVersion: version });
+    return () => {
+      if (this.#hasSilentPeer()) return this.#peers.awaitsNewcomer ? null : [];
+      const all = this.#verifiers();
+      return all.every(({ checkedVersion }) => checkedVersion > version)
+        ? all.flatMap(({ problem }) => problem ?? [])
+        : null;
+    };
+  }
+
+  /** No backup up to this time begins an intact chain. 0: none is wanted. */
+  get backupWantedAfterUnixMs(): number {
+    return this.#facts.backupWantedAfterUnixMs;
+  }
+
+  report(): VerificationReport {
+    const { reading, doubtedVersion, ownDisk } = this.#facts;
+    const shared = { reading, doubtedVersion, ownDiskOf: ownDisk.of };
+    if (this.#failure === null) return { ...shared, problem: null };
+    const { problem, sinceMs } = this.#failure;
+    // The first backup that replaces outdated files may take long, and the keeper reports if it fails.
+    const isExpected = problem.kind === 'outdated' && this.#repair.attempts <= 1;
+    const isLasting = !isExpected && this.#port.nowMs() - sinceMs >= LASTING_AFTER_MS;
+    return { ...shared, problem: { ...problem, isLasting } };
+  }
+
+  #state(): VerifierState {
+    const own = { checkedVersion: this.#checkedVersion, problem: this.#failure?.problem ?? null };
+    return { target: this.target, facts: this.#facts, name: this.#port.self.name, leads: this.#port.leads(), ...own };
+  }
+
+  #verifiers() {
+    return [
+      { ...this.#state(), ...this.#port.self },
+      ...this.#peers.others.filter(({ target }) => target === this.target),
+    ];
+  }
+
+  /** A node of an earlier release writes no receipts, so no new backup would give a chain that can be verified. */
+  #hasSilentPeer(): boolean {
+    return this.#peers.others.length < this.#port.peers().length;
+  }
+
+  /** The member slot of the node that should check now, if the reading is out of date and a node has not tried yet. */
+  #nextInLine(written: NonNullable<VerificationFacts['written']>): number | undefined {
+    const { reading, doubtedVersion } = this.#facts;
+    const needed = Math.max(written.version, doubtedVersion, this.#port.nowUnixMs() - CHECK_EVERY_MS);
+    if (reading?.isSecondHost && reading.version > needed) return undefined;
+    const placeOf = ({ problem, name }: VerifierState) => (name === written.by ? 2 : Number(problem !== null));
+    const untried = this.#verifiers().filter(({ checkedVersion }) => checkedVersion < needed);
+    return untried.sort((a, b) => placeOf(a) - placeOf(b) || followersFirst(a, b))[0]?.memberSlot;
+  }
+
+  async #check(written: NonNullable<VerificationFacts['written']>, checksMount: boolean): Promise<void> {
+    const port = this.#port;
+    const { memberSlot, name } = port.self;
+    // After the other members were removed, their last reading would otherwise outrank this node's for ever.
+    if (port.isOnlyMember() && this.#facts.reading?.isSecondHost) this.#learn({ doubtedVersion: this.#nextVersion() });
+    const [version, atUnixMs] = [this.#nextVersion(), port.nowUnixMs()];
+    const known = this.#failure === null ? this.#facts.reading?.chain : this.#lastChain;
+    const result = await port.check({ known: known ?? null, checksMount });
+    if (result.kind !== 'unreadable') {
+      this.#lastChain = result.kind === 'intact' ? result.chain : null;
+      if (result.isOnOwnDisk) this.#learn({ ownDisk: { of: memberSlot, version } });
+      else if (checksMount && this.#facts.ownDisk.of === memberSlot) this.#learn({ ownDisk: { version } });
+    }
+    this.#checkedVersion = version;
+    const problem = problemOf(result, { name, written, location: this.#location });
+    if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
+      const { chain } = result;
+      this.#learn({ reading: { chain, by: name, isSecondHost: chain.lastWriter !== memberSlot, atUnixMs, version } });
+    }
+    if (problem === null) this.#failure = null;
+    else this.#onProblem(problem);
+    if (problem?.kind === 'broken' || problem?.kind === 'outdated')
+      this.#askForBackup('backupAtUnixMs' in result ? result.backupAtUnixMs : written.point.untilUnixMs);
+  }
+
+  #onProblem(problem: VerificationProblem): void {
+    const nowMs = this.#port.nowMs();
+    if (problem.kind !== this.#failure?.problem.kind) {
+      this.#checkedVersion = this.#nextVersion();
+      this.#learn({ doubtedVersion: this.#checkedVersion });
+      this.#port.onFailure(problem.text);
+    }
+    const sinceMs = this.#failure?.sinceMs ?? nowMs;
+    const maxMs = problem.kind === 'ownDisk' ? CHECK_EVERY_MS : RETRY.maxMs;
+    this.#failure = { problem, sinceMs, retryAtMs: nowMs + Math.min(maxMs, Math.max(RETRY.firstMs, nowMs - sinceMs)) };
+  }
+
+  #askForBackup(afterUnixMs: number): void {
+    const nowMs = this.#port.nowMs();
+    if (nowMs < this.#repair.notBeforeMs || afterUnixMs <= this.#repair.afterUnixMs) return;
+    const attempts = nowMs - this.#repair.notBeforeMs > CHECK_EVERY_MS ? 0 : this.#repair.attempts;
+    this.#repair = { attempts: attempts + 1, notBeforeMs: nowMs + BACKUP_BACKOFF_MS * 2 ** attempts, afterUnixMs };
+    this.#learn({ backupWantedAfterUnixMs: afterUnixMs });
+  }
+
+  #learn(news: Partial<VerificationFacts>): void {
+    const [own, other] = [this.#facts, { ...this.#facts, ...news }];
+    const [written = null] = [own.written, other.written]
+      .filter((one) => one !== null)
+      .sort((a, b) => comparePoints(b.point, a.point) || b.version - a.version);
+    this.#facts = {
+      written,
+      reading: bestReading([own, other]),
+      ownDisk: other.ownDisk.version > own.ownDisk.version ? other.ownDisk : own.ownDisk,
+      doubtedVersion: Math.max(own.doubtedVersion, other.doubtedVersion),
+      requestedVersion: Math.max(own.requestedVersion, other.requestedVersion),
+      backupWantedAfterUnixMs: Math.max(own.backupWantedAfterUnixMs, other.backupWantedAfterUnixMs),
+    };
+    this.#version = Math.max(this.#version, other.doubtedVersion, written?.version ?? 0, other.reading?.version ?? 0);
+  }
+
+  #nextVersion(): number {
+    this.#version = Math.max(this.#version + 1, this.#port.nowUnixMs());
+    return this.#version;
+  }
+}

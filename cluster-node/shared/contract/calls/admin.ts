@@ -1,0 +1,184 @@
+/**
+ * The admin API of a node: line-delimited JSON over a unix socket that only the node's user can open. One request a line,
+ * one answer a line, matched by `id`.
+ */
+import * as z from 'zod';
+import { alarmKindSchema } from '../common/alarms.ts';
+import { alertTestSchema, SEND_WITHIN_MS } from '../services/alerts.ts';
+import { storeLackSchema } from '../services/backup-jobs.ts';
+import { backupNoteSchema } from '../services/backups.ts';
+import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from '../cluster/configuration.ts';
+import { withEventFacts, withExitReason } from './earlier-releases.ts';
+import { exitReasonSchema } from '../common/exit-codes.ts';
+import { activeNodeFaultSchema, nodeLeaseSchema } from '../faults/fault.ts';
+import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from '../cluster/held-slots.ts';
+import { releaseTurnSchema, takeTurnSchema, turnResultSchema } from '../services/maintenance.ts';
+import { reportedWorkSchema } from '../common/node-work.ts';
+import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
+import { prefixSizesSchema, trafficSchema } from '../clients/traffic.ts';
+import { driveBaselineSchema } from '../host/hardware.ts';
+import { hostReportSchema } from '../host/host-report.ts';
+import { systemErrorSchema } from '../common/system-error.ts';
+
+const nothing = z.object({});
+export const nodeEventFields = z.object({
+  /** Consecutive from 1 within one run of the node. */
+  sequence: z.number().int(),
+  atUnixMs: z.number(),
+  kind: z.enum([
+    'started',
+    'electionStarted',
+    'becameLeader',
+    'steppedDown',
+    'leaderChanged',
+    'transferFailed',
+    'configurationChanged',
+    'reconfigureRefused',
+    'handingOver',
+    'peerUp',
+    'peerDown',
+    'faultInjected',
+    'faultEnded',
+    'alarm',
+  ]),
+  ballot: z.number().int().nullable(),
+  memberSlot: z.number().int().nullable(),
+  /** One sentence in words. */
+  text: z.string(),
+  /** Only `alarm` has this. */
+  alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
+  /** Behind an alarm; in a flight record also behind an exit. */
+  systemError: systemErrorSchema,
+  /** Only `faultInjected` and `faultEnded` have this. */
+  faultId: z.string().optional(),
+  /** Only `steppedDown` has this: the process had stood still, so it had stopped leading this long before. */
+  lateMs: z.number().optional(),
+});
+export const nodeEventSchema = nodeEventFields.overwrite(withEventFacts);
+export type NodeEvent = z.infer<typeof nodeEventSchema>;
+
+/** Every admin call with the schema of its parameters and of its result. */
+export const adminCalls = {
+  /** Percentiles cover the time since the previous `sample` call. */
+  sample: { params: nothing, result: nodeSampleSchema },
+  /** The sample without percentiles, so asking for it begins no new interval. */
+  glance: { params: nothing, result: nodeGlanceSchema },
+  /** Who called in about the last minute. */
+  traffic: { params: nothing, result: trafficSchema },
+  /** Goes through all keys, about a million a second. */
+  prefixSizes: { params: z.object({ timeoutMs: z.number().int().min(50).max(60_000) }), result: prefixSizesSchema },
+  /** Events after `afterSequence`, oldest first, at most 500. */
+  events: {
+    params: z.object({ boot: z.number().nullable(), afterSequence: z.number().int().min(0) }),
+    /**
+     * `boot` differs from the requested one if the node restarted; events are then returned from the first of the new
+     * run.
+     */
+    result: z.object({ boot: z.number(), events: z.array(nodeEventSchema) }),
+  },
+  /** Answers once another member leads or the attempt is over. */
+  transferLeadership: {
+    params: z.object({
+      target: z.number().int().min(1),
+      timeoutMs: z.number().int().min(50).max(60_000),
+      /** It is a step of something else, such as a restart. So leadership may return to the preferred site afterwards. */
+      isPassing: z.boolean().optional(),
+    }),
+    result: z.object({
+      outcome: z.enum(['transferred', 'notLeader', 'failed', 'unknown']),
+      believedLeader: z.number().int(),
+      reason: z.string(),
+    }),
+  },
+  /** For this long, leadership does not move to the preferred site. */
+  holdLeader: { params: z.object({ ms: z.number().int().min(0).max(60_000) }), result: nothing },
+  /** The configuration in force at this node. */
+  configuration: { params: nothing, result: z.object({ configuration: configurationSchema }) },
+  /**
+   * One step to the next configuration; only the leader does it. `changed`: decided, and in force at this node. `refused`: it would be
+   * unsafe or makes no sense, and nothing has changed. `unknown`: it may still be decided; ask for the configuration.
+   */
+  reconfigure: {
+    params: z.object({ change: configurationChangeSchema, timeoutMs: z.number().int().min(50).max(60_000) }),
+    result: z.object({
+      outcome: z.enum(['changed', 'refused', 'unknown']),
+      believedLeader: z.number().int(),
+      refusal: changeRefusalSchema.optional(),
+      reason: z.string(),
+      configuration: configurationSchema,
+    }),
+  },
+  /** Stops watching the paths to client ports that are broken now. Returns the members that they lead to. */
+  unwatchPorts: { params: nothing, result: z.object({ memberSlots: z.array(z.number().int()) }) },
+  /** Sends a test message to one receiver of alerts, or to all. While one is `waiting`, ask again with the same id. */
+  testAlerts: {
+    params: z.object({
+      receiver: z.string().nullable(),
+      timeoutMs: z.literal(SEND_WITHIN_MS),
+      testId: z.string().max(100).optional(),
+    }),
+    result: z.object({ results: z.array(alertTestSchema) }),
+  },
+  /** Compares the drives with their present values from now on. `seen`: those that the console has read, by drive. */
+  acceptDrives: { params: z.object({ seen: z.record(z.string(), driveBaselineSchema) }), result: hostReportSchema },
+  /** Takes a scheduled backup now. While it is `running` after `timeoutMs`, ask again with the same id. */
+  testBackup: {
+    params: z.object({ testId: z.string().max(100), timeoutMs: z.number().int().min(50).max(30_000) }),
+    result: z.discriminatedUnion('state', [
+      z.object({ state: z.literal('running') }),
+      z.object({
+        state: z.literal('taken'),
+        note: backupNoteSchema,
+        isOnOwnDisk: z.boolean().optional(),
+        /** The node on another host that has read it from the destination. */
+        verifiedBy: z.string().optional(),
+        warning: z.string().optional(),
+      }),
+      z.object({
+        state: z.literal('failed'),
+        reason: z.string(),
+        nextStep: z.string().optional(),
+        lack: storeLackSchema.optional().catch(undefined),
+      }),
+    ]),
+  },
+  /** The cluster's turn for maintenance. Both calls can be repeated. */
+  takeTurn: { params: takeTurnSchema, result: turnResultSchema },
+  releaseTurn: { params: releaseTurnSchema, result: turnResultSchema },
+  injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
+  /** Heals one fault; healing an unknown fault is not an error. */
+  healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
+  listFaults: { params: nothing, result: z.object({ faults: z.array(activeNodeFaultSchema) }) },
+  /** What this node's disk holds in these slots, and the node's progress. */
+  heldSlots: { params: slotWindowSchema, result: heldSlotsSchema },
+  /** The value of one slot, decoded. */
+  heldValue: { params: z.object({ slot: z.number().int().min(1) }), result: heldValueSchema },
+} as const;
+
+export type AdminCalls = typeof adminCalls;
+export type AdminCall = keyof AdminCalls;
+export type AdminParams<C extends AdminCall> = z.infer<AdminCalls[C]['params']>;
+export type AdminResult<C extends AdminCall> = z.infer<AdminCalls[C]['result']>;
+
+export const adminRequestSchema = z.object({ id: z.number().int(), call: z.string(), params: z.unknown() });
+export type AdminRequest = z.infer<typeof adminRequestSchema>;
+
+export const callErrorSchema = z
+  .object({
+    /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
+    kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
+    message: z.string(),
+    nextStep: z.string().optional(),
+    /** How the node ended, if it did not start. */
+    exitReason: exitReasonSchema.optional(),
+    /** With `starting`. */
+    work: reportedWorkSchema,
+  })
+  .overwrite((error) => withExitReason(error, error.message));
+export type CallError = z.infer<typeof callErrorSchema>;
+
+export const adminReplySchema = z.union([
+  z.object({ id: z.number().int(), ok: z.literal(true), result: z.unknown() }),
+  z.object({ id: z.number().int(), ok: z.literal(false), error: callErrorSchema }),
+]);
+export type AdminReply = z.infer<typeof adminReplySchema>;

@@ -1,0 +1,52 @@
+/**
+ * The only file that reads Synod's own sentences. Earlier releases gave some facts in words alone. These functions
+ * are called only where a typed field is missing: in what such nodes send, and in what such releases have stored.
+ *
+ * The patterns describe what was released, so they never change. Earlier consoles and nodes read today's sentences
+ * with the same words, so a test keeps these words in them.
+ */
+import type { AlarmKind } from '../common/alarms.ts';
+import type { ChangeRefusal } from '../cluster/configuration.ts';
+import { type ExitReason, exitReasonOf } from '../common/exit-codes.ts';
+
+export function alarmKindIn(text: string): AlarmKind {
+  if (text.includes('votes for nothing')) return 'diskFull';
+  if (text.includes('puts are refused')) return text.startsWith('memory is short') ? 'memoryShort' : 'activated';
+  return text.startsWith('the disk damaged the log') ? 'logDamaged' : 'unknown';
+}
+
+interface EventFacts {
+  readonly alarm?: { readonly kind: AlarmKind; readonly isOver: boolean } | undefined;
+  readonly faultId?: string | undefined;
+}
+
+/** For an event of a node, live or from its flight record. */
+export function withEventFacts<Event extends EventFacts & { kind: string; text: string }>(event: Event): Event {
+  const { kind, text, alarm, faultId } = event;
+  if (kind === 'alarm' && !alarm)
+    return { ...event, alarm: { kind: alarmKindIn(text), isOver: text.startsWith('over: ') } };
+  if (kind !== 'faultInjected' && kind !== 'faultEnded') return event;
+  return { ...event, faultId: faultId ?? /^fault (\S+) /.exec(text)?.[1] };
+}
+
+/** `text` says why a node is down or did not start. Only its first line counts, since the others quote the log. */
+export function withExitReason<Told extends { exitReason?: ExitReason | undefined }>(told: Told, text: string): Told {
+  const code = told.exitReason === undefined ? /^.*the node exited with code (\d+)/.exec(text)?.[1] : undefined;
+  return code === undefined ? told : { ...told, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
+}
+
+/** For the leader's answer to a node that passed on a change of the members. */
+export function changeRefusalIn(reason: string): ChangeRefusal {
+  return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
+}
+
+/** For a step of a stored operation. Those of a drill read "3. restart follower". */
+export function verbIn(step: string): string | undefined {
+  if (['Start', 'Restart', 'Start node', 'Restart node'].includes(step)) return 'start';
+  return /^\d+\. (\w+)/.exec(step)?.[1];
+}
+
+/** For the outcome of an audit entry that added a host. */
+export function addedAddressIn(outcome: string): string | undefined {
+  return /@([^@]+), port \d+$/.exec(outcome)?.[1];
+}

@@ -1,0 +1,70 @@
+/** How a node asks the leader for a change of the members, and the answer. These are not Paxos messages. */
+import * as z from 'zod';
+import { changeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
+import { changeRefusalIn } from './earlier-releases.ts';
+import { siteCallSchema } from '../cluster/leader-site.ts';
+import { logReportSchema } from '../cluster/log-report.ts';
+import { turnMessageSchema } from '../services/maintenance.ts';
+import { shipperStateSchema } from '../services/shipping.ts';
+import { verifierStateSchema } from '../services/verification.ts';
+
+const changeOutcomeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
+  z
+    .object({ kind: z.literal('refused'), refusal: changeRefusalSchema.optional(), reason: z.string() })
+    .overwrite((refused) => ({ refusal: changeRefusalIn(refused.reason), ...refused })),
+  z.object({ kind: z.literal('notLeader') }),
+  /** The change may still be decided. */
+  z.object({ kind: z.literal('unknown') }),
+]);
+export type ChangeOutcome = z.infer<typeof changeOutcomeSchema>;
+
+const changeCallSchema = z.union([
+  z.object({ id: z.number(), change: configurationChangeSchema }),
+  z.object({ id: z.number(), outcome: changeOutcomeSchema }),
+]);
+export type ChangeCall = z.infer<typeof changeCallSchema>;
+
+/** Slots that renewed leases, each with the milliseconds that those leases have used at least. */
+const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
+export type SlotAges = z.infer<typeof slotAgesSchema>;
+
+/** A node ignores calls that it does not know. */
+const memberCallSchema = z.union([
+  z.object({ log: logReportSchema }),
+  z.object({ leaseAges: slotAgesSchema }),
+  /** The sender's time of day. */
+  z.object({
+    unixMs: z
+      .number()
+      .int()
+      .min(0)
+      .max(2 ** 47),
+  }),
+  changeCallSchema,
+  siteCallSchema,
+  z.object({ shipping: shipperStateSchema }),
+  z.object({ verification: verifierStateSchema }),
+  z.object({ maintenance: turnMessageSchema }),
+]);
+export type MemberCall = z.infer<typeof memberCallSchema>;
+
+/** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
+const gossipSchema = z.object({ alerts: z.string() });
+export type Gossip = z.infer<typeof gossipSchema>;
+const frameSchema = z.union([memberCallSchema, gossipSchema]);
+
+/** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
+export interface MemberCallFrame {
+  readonly kind: 'memberCall';
+  readonly json: string;
+}
+
+/** null: the frame holds no call. */
+export function memberCallIn({ json }: MemberCallFrame): MemberCall | Gossip | null {
+  try {
+    return frameSchema.parse(JSON.parse(json));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,319 @@
+/**
+ * What a node's flight recorder keeps: docs/internals/flight-recorder.md. A figure that could not be read is null, never zero.
+ * Files and pages hold figures by position, so add new ones at the end of their list.
+ */
+import * as z from 'zod';
+import { nodeEventFields } from './admin.ts';
+import { type CallCounts, type HandshakeCounts, outcomeNames, refusalNames } from '../clients/client-calls.ts';
+import { withEventFacts } from './earlier-releases.ts';
+import { trafficSchema } from '../clients/traffic.ts';
+import { exitReasonSchema } from '../common/exit-codes.ts';
+import { formatBytes, formatPercent } from '../common/wording.ts';
+import { hostFindingSchema } from '../host/host-report.ts';
+import { stampSchema } from '../clients/stamp.ts';
+import { systemErrorSchema } from '../common/system-error.ts';
+
+/** How the values of several seconds become one. */
+export type Combination = 'last' | 'max' | 'mean' | 'sum';
+
+export const nodeFigures = {
+  /** Member slot; 0: none. */
+  believedLeader: 'last',
+  leaderBallot: 'last',
+  /** 1: the node is connected with a quorum, both ways. 0: it is not. */
+  hasQuorum: 'mean',
+  decidedUpTo: 'last',
+  appliedUpTo: 'last',
+  /** Requests of this node's own clients. `writes` were acknowledged. Failed writes were refused or timed out. */
+  writes: 'sum',
+  reads: 'sum',
+  failedWrites: 'sum',
+  requestBytes: 'sum',
+  pendingRequests: 'max',
+  undecidedSlots: 'max',
+  commitP50Ms: 'mean',
+  commitP99Ms: 'max',
+  fsyncP50Ms: 'mean',
+  fsyncP99Ms: 'max',
+  /** Includes a sync that has not ended yet. */
+  longestSyncMs: 'max',
+  /** 1: the log has no room. */
+  isDiskFull: 'max',
+  /** 1: the node refuses puts to save its memory. */
+  isMemoryShort: 'max',
+  /** Total and maximum lateness of the event loop's ticks. */
+  lateMs: 'sum',
+  longestPauseMs: 'max',
+  /** How long the main thread ran, and how long it was ready and got no CPU. */
+  cpuRunMs: 'sum',
+  cpuWaitMs: 'sum',
+  dataBytes: 'last',
+  residentBytes: 'max',
+  heapUsedRatio: 'max',
+  // Figures of the host follow.
+  cpuRatio: 'mean',
+  /** Share of the CPUs' time that the hypervisor took. */
+  stolenRatio: 'mean',
+  load1: 'mean',
+  memoryUsedRatio: 'max',
+  /** Processes that the kernel has killed for lack of memory since it booted. */
+  oomKills: 'last',
+  tcpRetransmits: 'sum',
+  diskUsedRatio: 'max',
+  /** Mean time of a write and of a cache flush on the device that holds the data. */
+  deviceWriteMs: 'mean',
+  deviceFlushMs: 'mean',
+  deviceBusyRatio: 'mean',
+  // Figures of the client port follow (client-calls.ts). Read the first two groups with `callsIn` and `handshakesIn`.
+  okCalls: 'sum',
+  rejectedCalls: 'sum',
+  cancelledCalls: 'sum',
+  tooLargeCalls: 'sum',
+  unauthenticatedCalls: 'sum',
+  deniedCalls: 'sum',
+  overloadedCalls: 'sum',
+  noSpaceCalls: 'sum',
+  unavailableCalls: 'sum',
+  timedOutCalls: 'sum',
+  internalCalls: 'sum',
+  expiredHandshakes: 'sum',
+  untrustedHandshakes: 'sum',
+  noCertificateHandshakes: 'sum',
+  abortedHandshakes: 'sum',
+  protocolHandshakes: 'sum',
+  slowHandshakes: 'sum',
+  overLimitHandshakes: 'sum',
+  callP50Ms: 'mean',
+  callP99Ms: 'max',
+  receivedBytes: 'sum',
+  sentBytes: 'sum',
+  connections: 'max',
+  watchers: 'max',
+  /** Clients that were served in a second, and those that only failed in it. Consoles are left out. */
+  servedClients: 'max',
+  failingClients: 'max',
+  // The node's `ServingReport` follows (serving.ts). Read it with `servingIn`.
+  ownProbe: 'last',
+  servedMsAgo: 'last',
+  clientRefusal: 'last',
+  clientRefusedForMs: 'last',
+  wasRefusedClientServed: 'last',
+  refusesPuts: 'last',
+  stalledMs: 'last',
+  revokedHandshakes: 'sum',
+  /** Slot of the member in maintenance; 0: none. */
+  inMaintenance: 'max',
+  /** The record stays when a generation begins, and slots may then be used again. */
+  generation: 'last',
+  /** Every write that was acknowledged before this time, by the host's clock, is in a slot up to `decidedUpTo`. */
+  caughtUpAtUnixMs: 'last',
+  // More of the `ServingReport`.
+  lockout: 'last',
+  writesTimeOutForMs: 'last',
+  wroteMsAgo: 'last',
+} as const satisfies Record<string, Combination>;
+
+/** What a node measures of each other member. */
+export const peerFigures = {
+  /** Longest time without a heartbeat from it. The silence may have begun in an earlier interval. */
+  silentMs: 'max',
+  heartbeats: 'sum',
+  /** Heartbeats that never came although a later one did. */
+  lostHeartbeats: 'sum',
+  roundTripMs: 'mean',
+  /** What the peer says of its own disk. A node with a bad disk may be unable to record that itself. */
+  syncMs: 'max',
+  isDiskFull: 'max',
+  /** The path to its client port. Read it with `pathStateOf`. */
+  probe: 'last',
+} as const satisfies Record<string, Combination>;
+
+const figure = z.number().nullable().default(null);
+const namesOf = <Name extends string>(figures: Record<Name, Combination>) => Object.keys(figures) as Name[];
+
+/** An object with one value for each figure. */
+export function mapFigures<Name extends string, Value>(
+  figures: Record<Name, Combination>,
+  valueFor: (name: Name, position: number) => Value,
+): Record<Name, Value> {
+  return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
+}
+
+/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, or longer if the process was stalled. */
+export const recordedSampleSchema = z.object({
+  atUnixMs: z.number(),
+  spanMs: z.number(),
+  ...mapFigures(nodeFigures, () => figure),
+  peers: z.array(z.object({ memberSlot: z.number(), ...mapFigures(peerFigures, () => figure) })),
+});
+export type RecordedSample = z.infer<typeof recordedSampleSchema>;
+export type Measurement = Omit<RecordedSample, 'atUnixMs'>;
+
+/** null: the node is of an earlier release. */
+export function callsIn(sample: Measurement): CallCounts | null {
+  if (sample.okCalls === null) return null;
+  return Object.fromEntries(outcomeNames.map((name) => [name, sample[`${name}Calls`] ?? 0]));
+}
+
+/** Refused handshakes. null: the node is of an earlier release. */
+export function handshakesIn(sample: Measurement): HandshakeCounts | null {
+  if (sample.okCalls === null) return null;
+  return Object.fromEntries(refusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
+}
+
+const valuesSchema = z.array(z.number().nullable());
+/** A measurement without its names: the span, the node's figures, and each peer's member slot and figures. */
+export const packedSchema = z.tuple([z.number(), valuesSchema, z.array(z.tuple([z.number(), valuesSchema]))]);
+export type Packed = z.infer<typeof packedSchema>;
+
+export function pack(measured: Measurement): Packed {
+  const short = (value: number | null) =>
+    value === null || Number.isInteger(value) ? value : Math.round(value * 1000) / 1000;
+  return [
+    Math.round(measured.spanMs),
+    namesOf(nodeFigures).map((name) => short(measured[name])),
+    measured.peers.map((peer) => [peer.memberSlot, namesOf(peerFigures).map((name) => short(peer[name]))]),
+  ];
+}
+
+export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): RecordedSample {
+  return {
+    atUnixMs,
+    spanMs,
+    ...mapFigures(nodeFigures, (_, at) => values[at] ?? null),
+    peers: peers.map(([memberSlot, own]) => ({ memberSlot, ...mapFigures(peerFigures, (_, at) => own[at] ?? null) })),
+  };
+}
+
+/** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
+export const runEndSchema = z.object({
+  way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
+  /** Follows the node's name: "was killed". */
+  text: z.string(),
+  /** With `failed`: the name of its exit code. Earlier releases do not report this. */
+  exitReason: exitReasonSchema.optional(),
+  systemError: systemErrorSchema,
+  /** The run ended in another way, and later starts failed. `agoMs`: time since the first of them. */
+  failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
+  /** Time since the last line of that run. */
+  agoMs: z.number(),
+});
+export type RunEnd = z.infer<typeof runEndSchema>;
+
+/**
+ * Why a connection to a peer failed although the peer answered. The node refused the peer's `certificate`, an `expired`
+ * one, the `identity` that it claims, or its `data`. `refusedByPeer`: the peer refused the node. `largePackets`: the
+ * handshake got no answer, while small packets passed. `corrupted`: TLS found changed bytes.
+ */
+export const linkFlawSchema = z.enum([
+  'certificate',
+  'expired',
+  'identity',
+  'data',
+  'refusedByPeer',
+  'largePackets',
+  'corrupted',
+]);
+export type LinkFlaw = z.infer<typeof linkFlawSchema>;
+/** A flaw that lasts is recorded this often. */
+export const LINK_FLAW_AGAIN_MS = 10_000;
+
+/** Another program on the host. `amount` is in CPUs, in bytes written a second, or in bytes of memory. */
+export const neighbourSchema = z.object({
+  resource: z.enum(['cpu', 'disk', 'memory']),
+  kind: z.enum(['process', 'unit']),
+  name: z.string(),
+  /** A process' unit. */
+  unit: z.string().optional(),
+  amount: z.number(),
+});
+export type Neighbour = z.infer<typeof neighbourSchema>;
+
+export function neighbourInWords({ resource, kind, name, unit, amount }: Neighbour): string {
+  const did = {
+    cpu: `used ${formatPercent(amount)} of a CPU`,
+    disk: `wrote ${formatBytes(amount)} a second`,
+    memory: `held ${formatBytes(amount)}`,
+  };
+  return `the ${kind} "${name}"${unit ? ` of ${unit}` : ''} ${did[resource]}`;
+}
+
+/** Many keys that one author has deleted. `prefix` is their common folder, or empty. `stamp` is that of the first revision. */
+const massDeletionSchema = z.object({
+  keys: z.number(),
+  /** There were too many changes to count, so `keys` is how far the number of all keys fell. */
+  isAtLeast: z.boolean(),
+  prefix: z.string(),
+  fromRevision: z.number(),
+  toRevision: z.number(),
+  stamp: stampSchema.nullable(),
+});
+export type MassDeletion = z.infer<typeof massDeletionSchema>;
+
+/** Events that only the recorder has. It also keeps every `NodeEvent`. */
+export type RecorderEventKind =
+  | 'runBegan'
+  | 'runEnded'
+  | 'slowSync'
+  | 'loopPaused'
+  | 'clockStepped'
+  | 'writesFailed'
+  | 'pathChanged'
+  | 'snapshotTaken'
+  | 'snapshotFetched'
+  | 'linkFlawed'
+  | 'alarmStands'
+  | 'busyNeighbour'
+  | 'massDeletion'
+  | 'hostFinding'
+  | 'hostMended'
+  | 'recordLost';
+
+export const recordedEventFields = z.object({
+  /** For an event with a duration, this is its end. */
+  atUnixMs: z.number(),
+  /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
+  kind: z.string(),
+  /** Follows the node's name. It holds no stored key or value. */
+  text: z.string(),
+  /** How long it took; for `clockStepped` the step, which is negative when the clock was set back. */
+  ms: z.number().optional(),
+  /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */
+  lastRun: runEndSchema.optional(),
+  oomKills: z.number().nullable().optional(),
+  /** Only `runEnded` has this. */
+  exitCode: z.number().optional(),
+  /** Only `linkFlawed` has this. `memberSlot` is the peer. */
+  flaw: linkFlawSchema.optional().catch(undefined),
+  /** Only `busyNeighbour` has this. */
+  neighbour: neighbourSchema.optional().catch(undefined),
+  /** Only `massDeletion` has this. */
+  deletion: massDeletionSchema.optional().catch(undefined),
+  /** Only `hostFinding` and `hostMended` have this. */
+  finding: hostFindingSchema.optional().catch(undefined),
+  /** Fields of a `NodeEvent`, as the admin socket gives them. */
+  boot: z.number().optional(),
+  ...nodeEventFields.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
+});
+export const recordedEventSchema = recordedEventFields.overwrite(withEventFacts);
+export type RecordedEvent = z.infer<typeof recordedEventSchema>;
+
+export const recordingRequestSchema = z.object({
+  fromUnixMs: z.number(),
+  toUnixMs: z.number(),
+  withTraffic: z.boolean().optional(),
+});
+export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
+
+/** Oldest first, on the host's present clock. */
+export const recordingPageSchema = z.object({
+  samples: z.array(z.tuple([z.number(), packedSchema])),
+  events: z.array(recordedEventSchema),
+  /** Only on request: one for each five seconds in which clients called. */
+  traffic: z.array(trafficSchema).optional(),
+  /** Where the next page begins; null: this is the last one. */
+  nextUnixMs: z.number().nullable(),
+  /** How the newest run ended; null: its process is still there, or the record does not say. */
+  lastRun: runEndSchema.nullable(),
+});
+export type RecordingPage = z.infer<typeof recordingPageSchema>;

@@ -1,0 +1,255 @@
+/**
+ * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
+ */
+import * as z from 'zod';
+import { alarmSchema, stops } from '../common/alarms.ts';
+import { alertStatusSchema } from '../services/alerts.ts';
+import { backupReportSchema } from '../services/backups.ts';
+import { clientsSampleSchema } from '../clients/client-calls.ts';
+import { devicesSchema } from '../host/devices.ts';
+import { alarmKindIn, withExitReason } from './earlier-releases.ts';
+import { exitReasonSchema } from '../common/exit-codes.ts';
+import { drivesSchema, hardwareSchema } from '../host/hardware.ts';
+import { siteReportSchema } from '../cluster/leader-site.ts';
+import { turnSchema } from '../services/maintenance.ts';
+import { reportedWorkSchema } from '../common/node-work.ts';
+import { servingReportSchema } from '../clients/serving.ts';
+import { hostReportSchema } from '../host/host-report.ts';
+import { systemErrorSchema } from '../common/system-error.ts';
+
+const ratio = z.number().min(0).max(1);
+const nullableCount = z.number().min(0).nullable();
+
+/** Percentiles over the last sampling interval; null when nothing happened in it. */
+export const latencySchema = z.object({
+  p50Ms: z.number().min(0).nullable(),
+  p99Ms: z.number().min(0).nullable(),
+  /** How many were measured in the interval. */
+  count: z.number().int().min(0),
+});
+export type Latency = z.infer<typeof latencySchema>;
+
+export const peerSampleSchema = z.object({
+  memberSlot: z.number().int(),
+  /** A transport connection in the direction this node → peer is up. */
+  connected: z.boolean(),
+  roundTripMs: z.number().min(0).nullable(),
+  /** Milliseconds since anything was received from this peer; null: never. */
+  heardMsAgo: z.number().min(0).nullable(),
+  decidedUpTo: z.number().int().min(0),
+  /** What the peer last said of its disk. Nodes of earlier releases do not report this. */
+  isDiskFull: z.boolean().optional(),
+});
+
+/** The certificates that a node uses, which it loads from its files while it runs. */
+const loadedCertificatesSchema = z.object({
+  /** SHA-256 (hex) of these texts in a row: the authorities, the peer certificate, that of the client API, `TRUST_FILE`. */
+  digest: z.string(),
+  /** When the first of them, or the authority that signed it, expires. */
+  expireAtUnixMs: z.number(),
+  /** When the oldest authority that it trusts became valid. Missing for earlier releases. */
+  trustsSinceUnixMs: z.number().optional(),
+  /** How many revoked certificates it knows. Missing for earlier releases, which do not read `TRUST_FILE`. */
+  revoked: z.number().optional(),
+});
+export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
+
+const nodeClaimsSchema = z.object({
+  nodeId: z.string(),
+  memberSlot: z.number().int(),
+  version: z.string(),
+  pid: z.number().int(),
+  startedAtUnixMs: z.number(),
+  role: z.enum(['leader', 'candidate', 'follower']),
+  /** 0: it believes in no leader. */
+  believedLeader: z.number().int().min(0),
+  leaderBallot: z.number().int().min(0),
+  promised: z.number().int().min(0),
+  acceptedUpTo: z.number().int().min(0),
+  decidedUpTo: z.number().int().min(0),
+  appliedUpTo: z.number().int().min(0),
+  quorumConnected: z.boolean(),
+  /** It promises and accepts; false: its disk accepts no writes, as an alarm says. */
+  votes: z.boolean().default(true),
+  /** In force at this node. */
+  configuration: z.object({
+    configId: z.number().int().min(1),
+    voters: z.array(z.number().int()),
+    learners: z.array(z.number().int()),
+  }),
+  /** Number of the cluster's generation that the node is in. Missing: the first. */
+  generation: z.number().int().min(1).optional(),
+  /** See `hasServed` in generation.ts. Missing in the first generation, and from earlier releases. */
+  hasServed: z.boolean().optional(),
+  /** Why this node does not keep up with what is decided, in words; null when it does. */
+  behind: z.string().nullable(),
+  work: reportedWorkSchema,
+  /** Slots whose value the disk lost and that must still be fetched from peers. */
+  faultySlots: z.number().int().min(0),
+  /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
+  snapshotSlot: z.number().int().min(0),
+  /** What is wrong with this node now; empty when nothing is. */
+  activeAlarms: z.array(alarmSchema).default([]),
+  /** The texts of `activeAlarms`. Nodes of earlier releases send only these. */
+  alarms: z.array(z.string()),
+  /** Revision of the key-value machine. */
+  revision: z.number().int().min(0),
+  keys: z.number().int().min(0),
+  /** Time from request to answer, for writes received by this node. */
+  commitLatency: latencySchema,
+  /** Duration of a group commit: one synchronous write. */
+  fsyncLatency: latencySchema,
+  /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
+  writePendingMs: z.number().min(0).optional(),
+  /** What a sync takes, while the node finds its disk slow. */
+  slowSyncMs: z.number().min(0).optional(),
+  /**
+   * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
+   * damaged places before that. Nodes of earlier releases do not report this.
+   */
+  log: z.object({ syncedUpTo: z.number(), foundUpTo: z.number(), damages: z.number() }).optional(),
+  /** Writes that this node has acknowledged to clients since its start. */
+  writesTotal: z.number().int().min(0),
+  readsTotal: z.number().int().min(0),
+  /** Calls at the client port. Nodes of earlier releases do not report this. */
+  clients: clientsSampleSchema.optional(),
+  /** From the headers of a call with one answer to its end. Likewise. */
+  callLatency: latencySchema.optional(),
+  /** Probes, and whether clients keep failing. Nodes of earlier releases do not report this. */
+  serving: servingReportSchema.optional(),
+  queues: z.object({
+    undecidedSlots: z.number().int().min(0),
+    pendingRequests: z.number().int().min(0),
+    unsyncedRecords: z.number().int().min(0),
+  }),
+  eventLoopLagMs: z.number().min(0).nullable(),
+  dataBytes: nullableCount,
+  residentBytes: nullableCount,
+  /** Memory of keys, history and leases, and the size above which puts are refused. Missing for nodes of earlier releases. */
+  store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }).optional(),
+  /** Missing for nodes of earlier releases, which load certificates only when they start. */
+  certificates: loadedCertificatesSchema.optional(),
+  /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
+  dutiesRevision: z.number().int().min(0).optional(),
+  /** Absent: its release ignores the proxy, and the tokens and formats of receivers. */
+  knowsProxy: z.boolean().optional(),
+  /** Missing: it has no receivers. */
+  alerts: alertStatusSchema.optional(),
+  /** Missing: it takes no backups. */
+  backups: backupReportSchema.optional(),
+  /** What it finds on its host. Missing for nodes of earlier releases. */
+  host: hostReportSchema.optional(),
+  /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
+  hasLargeWrites: z.boolean().optional(),
+  /** Missing: the node knows of no preferred site. */
+  leaderSite: siteReportSchema.optional(),
+  /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
+  maintenance: turnSchema.nullable().optional(),
+  /** It grants turns for stops. Missing for nodes of earlier releases. */
+  guardsStops: z.boolean().optional(),
+  peers: z.array(peerSampleSchema),
+  faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
+});
+
+/** A node's own claims about itself and the cluster, at one moment. */
+export const nodeSampleSchema = nodeClaimsSchema.overwrite((sample) => {
+  if (sample.activeAlarms.length === sample.alarms.length) return sample;
+  const activeAlarms = sample.alarms.map((text) => ({ kind: alarmKindIn(text), text }));
+  return { ...sample, activeAlarms, votes: sample.votes && !stops(activeAlarms, 'votes') };
+});
+export type NodeSample = z.infer<typeof nodeSampleSchema>;
+
+const percentiles = { commitLatency: true, fsyncLatency: true, callLatency: true, eventLoopLagMs: true } as const;
+/** The figures of a sample that cover the time since the previous one. */
+export type Percentiles = Pick<NodeSample, keyof typeof percentiles>;
+export const nodeGlanceSchema = nodeClaimsSchema.omit(percentiles);
+export type NodeGlance = z.infer<typeof nodeGlanceSchema>;
+
+export const diskSampleSchema = z.object({
+  /** Mount point that holds what is named in `role`. */
+  mountPoint: z.string(),
+  device: z.string(),
+  fileSystem: z.string(),
+  totalBytes: nullableCount,
+  freeBytes: nullableCount,
+  /** Mean milliseconds per read or write over the interval, from the kernel's counters; null when idle or unknown. */
+  readLatencyMs: z.number().min(0).nullable(),
+  writeLatencyMs: z.number().min(0).nullable(),
+  readBytesPerSecond: nullableCount,
+  writeBytesPerSecond: nullableCount,
+  busyRatio: ratio.nullable(),
+  holdsData: z.boolean(),
+  // Agents of earlier releases do not report the following fields.
+  /** The kernel's name of the device, such as "sda1"; null: the kernel has no counters for it. */
+  name: z.string().nullable().default(null),
+  /** It accepts no writes: it was mounted read-only, or became so after an error. */
+  readOnly: z.boolean().nullable().default(null),
+  inodesTotal: nullableCount.default(null),
+  inodesFree: nullableCount.default(null),
+  /** Mean milliseconds of a cache flush of the device; null when there was none, or where the kernel does not count them. */
+  flushLatencyMs: z.number().min(0).nullable().default(null),
+  /** Mean number of requests in flight. */
+  queueDepth: z.number().min(0).nullable().default(null),
+});
+export type DiskSample = z.infer<typeof diskSampleSchema>;
+
+const pressureSchema = z.object({ someAvg10: z.number(), fullAvg10: z.number().nullable() }).nullable();
+
+export const hostSampleSchema = z.object({
+  uptimeSeconds: z.number().min(0).nullable(),
+  cpuRatio: ratio.nullable(),
+  cpuCount: z.number().int().min(1),
+  load1: z.number().min(0).nullable(),
+  memoryTotalBytes: nullableCount,
+  memoryAvailableBytes: nullableCount,
+  pressure: z.object({ cpu: pressureSchema, memory: pressureSchema, io: pressureSchema }),
+  networkReceiveBytesPerSecond: nullableCount,
+  networkSendBytesPerSecond: nullableCount,
+  disks: z.array(diskSampleSchema),
+  /** Read every ten seconds; null: no new reading since the last one was sent. */
+  hardware: hardwareSchema.nullable().default(null),
+  /** Read every ten minutes; likewise. */
+  drives: drivesSchema.nullable().default(null),
+  /** One for each node. Missing: no new reading, or an agent of an earlier release. */
+  devices: z.array(devicesSchema).optional(),
+});
+export type HostSample = z.infer<typeof hostSampleSchema>;
+
+/** State of the process as the service manager on the host sees it. */
+export const serviceStateSchema = z
+  .object({
+    nodeId: z.string(),
+    state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
+    pid: z.number().int().nullable(),
+    /** How often the service manager has started it again since the last requested start. */
+    restarts: z.number().int().min(0),
+    /** Why it is not running, or runs but does not answer yet, in words; null when it does or when it was stopped on request. */
+    reason: z.string().nullable(),
+    /** How its last run ended, while it is down for that. */
+    exitReason: exitReasonSchema.optional(),
+    systemError: systemErrorSchema,
+    /** Only in samples, while the process runs and gives no sample of its own. */
+    work: reportedWorkSchema,
+    /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
+    endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
+  })
+  .overwrite((service) => withExitReason(service, service.reason ?? ''));
+export type ServiceState = z.infer<typeof serviceStateSchema>;
+
+/** One second on one host. `capturedAtUnixMs` is the host's own clock. */
+export const sampleSchema = z.object({
+  capturedAtUnixMs: z.number(),
+  host: hostSampleSchema,
+  nodes: z.array(
+    z.object({
+      service: serviceStateSchema,
+      /** null: the node did not answer on its admin socket. */
+      node: nodeSampleSchema.nullable(),
+      /** Its admin socket took the call and gave no answer, not even that the node starts. */
+      isMute: z.boolean().optional(),
+      /** Faults that the host holds on the node. The node's own are in `node.faults`. */
+      hostFaults: nodeSampleSchema.shape.faults.default([]),
+    }),
+  ),
+});
+export type Sample = z.infer<typeof sampleSchema>;

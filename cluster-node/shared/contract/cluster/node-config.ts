@@ -1,0 +1,125 @@
+/**
+ * A node's configuration file, `config.json` in the node's folder: written by the engine at provisioning, read once at start.
+ */
+import * as z from 'zod';
+import { clusterSettingsSchema } from './cluster-settings.ts';
+import { generationSchema } from './generation.ts';
+import { nodeLayout } from '../host/host-layout.ts';
+
+export const timeoutBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
+export const within = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
+
+const port = z.number().int().min(1).max(65535);
+/** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
+const filePath = z.string().min(1);
+
+/** A host name or an IP address that can be connected to. It is validated because decided members reach every node. */
+export const hostAddressSchema = z.string().regex(/^[A-Za-z0-9._:%-]{1,253}$/);
+
+export const memberAddressSchema = z.object({
+  memberSlot: z.number().int().min(1).max(1023),
+  /** Never reused: "n-" and 8 letters or digits. */
+  nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
+  /** For people, unique in the cluster: "node-1". */
+  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  /** Where peers reach it. */
+  address: hostAddressSchema,
+  peerPort: port,
+  clientPort: port,
+  /** Where clients reach it. Absent: at `address`. */
+  clientAddress: hostAddressSchema.optional(),
+});
+export type MemberAddress = z.infer<typeof memberAddressSchema>;
+
+/** What a node binds its ports to, if not to the addresses at which others reach it. See `listenAddressesOf`. */
+export const listeningSchema = z.object({
+  listenPeer: hostAddressSchema.optional(),
+  listenClient: hostAddressSchema.optional(),
+});
+
+export const nodeConfigSchema = z
+  .object({
+    formatVersion: z.literal(1),
+    /** "c-" and 8 letters or digits. */
+    clusterId: z.string().regex(/^c-[a-z0-9]{8}$/),
+    clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+    /** Absent: the cluster was never recovered or restored in place. Otherwise its founders have a `seed`. */
+    generation: generationSchema.optional(),
+    nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
+    /** The voters of the generation's first configuration, by member slot: equal on all nodes, and never changed afterwards. */
+    members: z.array(memberAddressSchema).min(1).max(31),
+    /** This node's entry in the cluster's configuration, if it joined later and so is not among `members`. */
+    joining: memberAddressSchema.nullable().default(null),
+    /**
+     * Members to contact at startup in addition to `members`, some of which may be gone by now. It also has the current
+     * addresses of members that moved after joining, including this node. An address here overrides `members` and the
+     * log.
+     */
+    contacts: z.array(memberAddressSchema).max(63).default([]),
+    ...listeningSchema.shape,
+    /** The log and everything that must survive. */
+    dataDir: filePath,
+    /** Written by the node at its first start, outside of `dataDir`: an empty data folder is lost data from then on. */
+    birthFile: filePath.default(nodeLayout.birth),
+    /** The unix socket of the admin API; at most 100 bytes when resolved. */
+    adminSocket: filePath,
+    /**
+     * For a cluster restored from a backup: the snapshot file of that slot, which must be present with this SHA-256
+     * (hex) at the first start. All founding members have the same file. It may be etcd's database instead.
+     */
+    seed: z
+      .object({
+        file: filePath,
+        slot: z.number().int().min(0),
+        sha256: z.string().regex(/^[0-9a-f]{64}$/),
+        /** Raises the seed's revision by this much and marks all earlier ones as compacted. */
+        revisionBump: z.number().int().min(0).default(0),
+      })
+      .optional(),
+    /** PEM files, read again while the node runs. The peer certificate is for mutual TLS between nodes, the client one for the client API. */
+    tls: z.object({
+      ca: filePath,
+      peerCert: filePath,
+      peerKey: filePath,
+      /** null: clients speak plain HTTP/2. Otherwise clients must show a certificate of `ca`. */
+      client: z.object({ ca: filePath, cert: filePath, key: filePath }).nullable(),
+    }),
+    heartbeatMs: within(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
+    /** When a snapshot is due, as kv/snapshot-schedule.ts counts it; null: by its defaults. The same on all members. */
+    snapshotRule: z
+      .object({
+        slotInterval: z.number().int().min(1024).multipleOf(1024),
+        minBytes: z.number().int().min(0),
+        maxSlots: z.number().int().min(1024),
+      })
+      .nullable()
+      .default(null),
+    /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
+    leaseReads: z.null().default(null).catch(null),
+    // Names are only in the certificates, so changing them restarts no node.
+    ...clusterSettingsSchema.omit({ tlsSans: true }).shape,
+    /** This node's host is in `leaderSite`. The others learn that from this node, so their files do not depend on it. */
+    isInLeaderSite: z.boolean().optional(),
+  })
+  .refine((config) => [...config.members, config.joining].some((member) => member?.nodeId === config.nodeId), {
+    message: 'nodeId is neither among the members nor joining',
+  })
+  .refine((config) => new Set(config.members.map((member) => member.memberSlot)).size === config.members.length, {
+    message: 'a member slot is used twice',
+  })
+  .refine((config) => new Set(config.members.map((member) => member.nodeId)).size === config.members.length, {
+    message: 'a node id is used twice',
+  })
+  .refine((config) => config.electionTimeoutMs >= 3 * config.heartbeatMs, {
+    message: 'electionTimeoutMs must be at least three heartbeats',
+  });
+export type NodeConfig = z.infer<typeof nodeConfigSchema>;
+
+/** All members that the file names, some twice. A node's first entry has its current address. */
+export function namedIn({ contacts, members, joining }: NodeConfig): MemberAddress[] {
+  return [...contacts, ...members, ...(joining ? [joining] : [])];
+}
+
+export const DEFAULT_HEARTBEAT_MS = 50;
+export const DEFAULT_ELECTION_TIMEOUT_MS = 300;

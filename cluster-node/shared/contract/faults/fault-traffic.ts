@@ -1,0 +1,38 @@
+/** How a fault of packets or clients says whose traffic it means. */
+import * as z from 'zod';
+import { faultLayers } from './fault-description.ts';
+import { hostAddressSchema } from '../cluster/node-config.ts';
+
+/** An IP address, or a network such as 10.0.0.0/24. */
+export const networkSchema = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]);
+
+export function isNetwork(text: string): boolean {
+  return networkSchema.safeParse(text).success;
+}
+
+/** Networks and names of hosts, as a person wrote them. Empty: all clients. */
+export const clientsSchema = z.array(z.union([networkSchema, z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/)])).max(64);
+export const layerSchema = z.enum(faultLayers);
+
+/** The fields of a fault of clients. */
+export const heldOnClients = {
+  clients: clientsSchema,
+  /** Where those clients connect from. The agent resolves the names among these. */
+  networks: z
+    .array(z.union([networkSchema, hostAddressSchema]))
+    .min(1)
+    .max(1000),
+  actsIn: layerSchema,
+};
+
+export const EVERYWHERE = ['0.0.0.0/0', '::/0'];
+
+const port = z.number().int().min(1).max(65535);
+
+/** What a host must know to match a fault's packets, besides its node's configuration. */
+export const packetAimSchema = z.object({
+  sshPort: port,
+  /** The senders of the links that end at this node. `sources`: the addresses from which they connect. */
+  senders: z.array(z.object({ address: hostAddressSchema, peerPort: port, sources: z.array(hostAddressSchema) })),
+});
+export type PacketAim = z.infer<typeof packetAimSchema>;

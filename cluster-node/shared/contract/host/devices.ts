@@ -1,0 +1,97 @@
+/** What a node's data lies on, and the host's network cards. */
+import * as z from 'zod';
+import { formatPercent } from '../common/wording.ts';
+
+export const DEVICES_EVERY_MS = 15_000;
+
+export const layerKinds = {
+  fileSystem: 'file system',
+  btrfs: 'btrfs',
+  pool: 'ZFS pool',
+  vdev: 'vdev',
+  lvm: 'LVM volume',
+  luks: 'encrypted device',
+  md: 'array',
+  multipath: 'multipath device',
+  partition: 'partition',
+  drive: 'drive',
+  other: 'device',
+} as const;
+
+export const layerStates = {
+  online: { level: 'ok', text: 'online' },
+  unknown: { level: 'unknown', text: 'unknown' },
+  /** All its members are there, as in a new array or after a power cut. */
+  syncing: { level: 'warn', text: 'being synchronised' },
+  errors: { level: 'warn', text: 'online, with errors' },
+  rebuilding: { level: 'bad', text: 'being rebuilt' },
+  degraded: { level: 'bad', text: 'degraded' },
+  readOnly: { level: 'bad', text: 'read-only' },
+  failed: { level: 'bad', text: 'failed' },
+  missing: { level: 'bad', text: 'missing' },
+} as const;
+
+const keyOf = <Key extends string>(table: Record<Key, unknown>) => z.enum(Object.keys(table) as Key[]);
+
+const layerSchema = z.object({
+  /** The file system has 0. A layer is followed by those that it lies on, which are deeper. */
+  depth: z.number().int().min(0),
+  kind: keyOf(layerKinds).catch('other'),
+  name: z.string(),
+  /** As the kernel sees it. SMART is judged separately. */
+  state: keyOf(layerStates).catch('unknown'),
+  /** A RAID level, or a drive's model. */
+  detail: z.string().optional(),
+  serial: z.string().optional(),
+  progressRatio: z.number().optional(),
+  /** Why its state is unknown. */
+  why: z.string().optional(),
+});
+export type Layer = z.infer<typeof layerSchema>;
+
+const cardSchema = z.object({
+  name: z.string(),
+  /** `missing`: its bond had it before. `unused`: it is down, and an operator has accepted that. */
+  link: z.enum(['up', 'down', 'missing', 'unused']),
+  bond: z.string().optional(),
+  /** In Mbit/s: now, and the highest that the node has seen. null: the card does not say. */
+  speed: z.number().nullable(),
+  bestSpeed: z.number().nullable(),
+  /** Packets with errors since boot, in both directions. */
+  errors: z.number(),
+  /** The errors since the last ten minutes without any. */
+  burst: z.object({ errors: z.number(), lastAtUnixMs: z.number() }).optional(),
+});
+export type Card = z.infer<typeof cardSchema>;
+
+export const devicesSchema = z.object({
+  dataDir: z.string(),
+  layers: z.array(layerSchema),
+  cards: z.array(cardSchema),
+  /** When an agent began to read it, on the host's clock. */
+  readAtUnixMs: z.number().optional(),
+});
+export type Devices = z.infer<typeof devicesSchema>;
+
+/** All that `layer` lies on. */
+export function layersBelow(layers: readonly Layer[], layer: Layer): Layer[] {
+  const after = layers.slice(layers.indexOf(layer) + 1);
+  const end = after.findIndex(({ depth }) => depth <= layer.depth);
+  return end < 0 ? after : after.slice(0, end);
+}
+
+export function layerName({ kind, name }: Layer): string {
+  return `${layerKinds[kind]} ${name}`;
+}
+
+export function layerDetails({ detail, serial }: Layer): string {
+  return [detail, serial && `serial number ${serial}`].filter(Boolean).join(', ');
+}
+
+export function layerStateInWords({ state, progressRatio }: Layer): string {
+  return `${layerStates[state].text}${progressRatio === undefined ? '' : `, ${formatPercent(progressRatio)} done`}`;
+}
+
+export function formatSpeed(mbitPerSecond: number): string {
+  return mbitPerSecond < 1000 ? `${mbitPerSecond} Mbit/s` : `${mbitPerSecond / 1000} Gbit/s`;
+}

@@ -1,0 +1,166 @@
+/**
+ * The jobs of `synod-node backup`, which nodes and consoles run. The first line of its standard input is the job, so
+ * secrets are in no argument. It ends with 0 and the result on standard output, or with the reason on standard error.
+ */
+import * as z from 'zod';
+import {
+  type BackupStore,
+  backupNoteSchema,
+  keepSchema,
+  S3_SECRET,
+  S3_TOKEN_SECRET,
+  s3StoreSchema,
+} from './backups.ts';
+import type { DutiesFile } from './duties.ts';
+import { generationIdSchema } from '../cluster/generation.ts';
+import { proxyOf, reachedProxySchema } from './outbound.ts';
+import { pieceNameSchema, pieceSchema } from './pieces.ts';
+import { chainSchema, keyIdSchema } from './verification.ts';
+
+const reachedStoreSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('folder'), path: z.string() }),
+  s3StoreSchema.extend({
+    secretKey: z.string().min(1),
+    sessionToken: z.string().optional(),
+    proxy: reachedProxySchema.optional(),
+  }),
+]);
+/** A store with what is needed to log in. */
+export type ReachedStore = z.infer<typeof reachedStoreSchema>;
+
+/** A missing secret key is empty. */
+export function reachedStoreOf(store: BackupStore, file: DutiesFile | null): ReachedStore {
+  if (store.kind !== 's3') return store;
+  const { [S3_SECRET]: secretKey = '', [S3_TOKEN_SECRET]: sessionToken } = file?.secrets ?? {};
+  return { ...store, secretKey, sessionToken, proxy: proxyOf(file) };
+}
+
+/** The setting that would mend a failure of the store. A job tells it by its exit code. */
+export const storeLackSchema = z.enum(['ca', 'login', 'route', 'proxy']);
+export type StoreLack = z.infer<typeof storeLackSchema>;
+const LACK_EXIT_CODES: Readonly<Record<StoreLack, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
+
+export class StoreError extends Error {
+  readonly lack: StoreLack | undefined;
+
+  constructor(message: string, lack: StoreLack | undefined) {
+    super(message);
+    this.lack = lack;
+  }
+}
+
+/** Also looks into the error's causes. */
+export function lackOf(error: unknown): StoreLack | undefined {
+  if (error instanceof StoreError) return error.lack;
+  return error instanceof Error ? lackOf(error.cause) : undefined;
+}
+
+export function jobExitCodeOf(error: unknown): number {
+  const lack = lackOf(error);
+  return lack === undefined ? 1 : LACK_EXIT_CODES[lack];
+}
+
+export function jobErrorOf(said: string, exitCode: number | null): StoreError {
+  return new StoreError(
+    said,
+    storeLackSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
+  );
+}
+
+const unreadNoteSchema = z.object({ unread: backupNoteSchema.shape.name, reason: z.string() });
+/** A backup whose note could not be read. */
+export type UnreadNote = z.infer<typeof unreadNoteSchema>;
+
+export function unreadNotesIn(printed: string): UnreadNote[] {
+  return printed.split('\n').flatMap((line) => {
+    try {
+      return unreadNoteSchema.parse(JSON.parse(line));
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** The node's own backups, on the disk of its log. */
+const own = { folder: z.string(), keepFreeBytes: z.number() };
+
+export const backupJobSchema = z.discriminatedUnion('kind', [
+  /** A snapshot follows the job. Prints the note, which the node writes: only it knows that the snapshot was whole. */
+  z.object({
+    kind: z.literal('take'),
+    ...own,
+    about: backupNoteSchema.omit({ snapshotBytes: true, fileBytes: true, fileSha256: true }),
+    nodeVersion: z.string(),
+    slot: z.number(),
+    recipients: z.array(z.string()),
+  }),
+  /** Gets a backup from another member. */
+  z.object({
+    kind: z.literal('copy'),
+    ...own,
+    note: backupNoteSchema,
+    peer: z.object({ nodeId: z.string(), address: z.string(), peerPort: z.number() }),
+    tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
+  }),
+  /** Gives the store those of the notes' backups that it lacks and would keep, then prunes it. Prints why pruning failed. */
+  z.object({
+    kind: z.literal('send'),
+    ...own,
+    clusterId: z.string(),
+    notes: z.array(backupNoteSchema),
+    store: reachedStoreSchema,
+    keep: keepSchema,
+  }),
+  /** The piece's bytes follow the job, as one file of formats/file-stream.ts. */
+  z.object({
+    kind: z.literal('sendPiece'),
+    ...own,
+    piece: pieceSchema,
+    /** It follows a backup, and not another piece. */
+    isFirst: z.boolean(),
+    /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
+    sentBy: z.number().int().optional(),
+    recipients: z.array(z.string()),
+    store: reachedStoreSchema,
+  }),
+  /** Prints `StoreEnds`. It need not look at pieces before that time. */
+  z.object({
+    kind: z.literal('findEnds'),
+    store: reachedStoreSchema,
+    generationId: generationIdSchema,
+    sinceUnixMs: z.number(),
+  }),
+  /** Prints `ChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
+  z.object({
+    kind: z.literal('checkChain'),
+    folder: own.folder,
+    store: reachedStoreSchema,
+    generationId: generationIdSchema,
+    keyId: keyIdSchema,
+    known: chainSchema.nullable(),
+    /** Also finds out what is mounted at the destination. */
+    checksMount: z.boolean(),
+  }),
+  /** Prints a note or an `UnreadNote` on each line. `clusterId` null: of all clusters. */
+  z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),
+  /** Prints a backup. */
+  z.object({ kind: z.literal('read'), store: reachedStoreSchema, name: backupNoteSchema.shape.name }),
+  /** Prints the cluster's pieces as formats/piece-listing.ts says. Earlier releases neither print nor read sizes. */
+  z.object({
+    kind: z.literal('listPieces'),
+    store: reachedStoreSchema,
+    clusterId: backupNoteSchema.shape.clusterId,
+    withSizes: z.boolean().optional(),
+  }),
+  /** Prints the pieces as formats/file-stream.ts says. It fails at the first that it cannot read, after all before it. */
+  z.object({ kind: z.literal('readPieces'), store: reachedStoreSchema, names: z.array(pieceNameSchema) }),
+]);
+export type BackupJob = z.infer<typeof backupJobSchema>;
+export type JobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: Kind }>;
+
+export function jobLine(job: BackupJob): string {
+  return `${JSON.stringify(job)}\n`;
+}
+
+/** Names the socket through which a node sends to a folder. Unset: it starts that job itself. */
+export const SENDER_VARIABLE = 'SYNOD_SENDER';

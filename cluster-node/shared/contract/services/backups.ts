@@ -1,0 +1,224 @@
+/**
+ * Backups that the nodes take by themselves. How often is a setting of the cluster (`backupEveryMs`). What is kept, who
+ * can read it and where it goes is one of its duties.
+ */
+import * as z from 'zod';
+import { authoritiesSchema } from '../cluster/authorities.ts';
+import { generationIdSchema } from '../cluster/generation.ts';
+import { pointSchema } from './shipping.ts';
+import { keyIdSchema, verificationReportSchema } from './verification.ts';
+
+/** In a node's data folder. */
+export const BACKUP_FOLDER = 'backups';
+/** Name of the duties' secret that holds the secret key for S3. */
+export const S3_SECRET = 'backups/s3';
+/** The same for the session token of a temporary login. */
+export const S3_TOKEN_SECRET = 'backups/s3-token';
+export const USUAL_REGION = 'us-east-1';
+
+const kept = z.number().int().min(0).max(1000);
+/** For how many hours, days and weeks one backup each is kept. */
+export const keepSchema = z.object({ hours: kept, days: kept, weeks: kept });
+export type Keep = z.infer<typeof keepSchema>;
+export const DEFAULT_KEEP: Keep = { hours: 24, days: 7, weeks: 4 };
+
+export const recipientsSchema = z
+  .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'give a public key of age, which begins with "age1"'))
+  .max(16);
+
+const PLAIN_NAMES = '(/[A-Za-z0-9_][A-Za-z0-9._-]*)+';
+const ANY_HOST = '([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])';
+const BUCKET_HOST = '[A-Za-z0-9-]{3,}(\\.[A-Za-z0-9-]+)*\\.[A-Za-z][A-Za-z0-9-]*';
+const PORT = '(:\\d{1,5})?';
+
+export const folderStoreSchema = z.object({
+  kind: z.literal('folder'),
+  path: z
+    .string()
+    .max(200)
+    .regex(new RegExp(`^${PLAIN_NAMES}$`), 'give an absolute path of letters, digits, ".", "_" and "-"'),
+});
+
+/** The values of the header `x-amz-server-side-encryption`. */
+export const SSE_ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as const;
+
+export const s3StoreSchema = z.object({
+  kind: z.literal('s3'),
+  /** Endpoint, bucket and prefix. Without a path, the host's name must begin with the bucket. */
+  url: z
+    .string()
+    .max(500)
+    .regex(
+      new RegExp(`^https?://(${ANY_HOST}${PORT}${PLAIN_NAMES}|${BUCKET_HOST}${PORT})$`),
+      'give https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX], with letters, digits, ".", "_" and "-"',
+    ),
+  region: z
+    .string()
+    .regex(/^[A-Za-z0-9_-]{1,64}$/, 'give a region such as eu-central-1')
+    .default(USUAL_REGION),
+  accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
+  /** PEM. Missing: the public authorities. */
+  ca: authoritiesSchema.trim().includes('-----BEGIN', 'give certificates in PEM format').optional(),
+  /** The server-side encryption that uploads request. Missing: the bucket's default. */
+  sse: z.enum(SSE_ALGORITHMS).optional(),
+  sseKmsKeyId: z
+    .string()
+    .regex(/^[!-~]{1,2048}$/, 'give the ID, alias or ARN of a KMS key')
+    .optional(),
+});
+
+/** A place off the hosts. */
+export const backupStoreSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
+export type BackupStore = z.infer<typeof backupStoreSchema>;
+
+export const backupSettingsSchema = z.object({
+  /** Missing: `DEFAULT_KEEP`. */
+  keep: keepSchema.optional(),
+  /** Public keys of age. Missing: backups are not encrypted. */
+  recipients: recipientsSchema.min(1).optional(),
+  store: backupStoreSchema.optional(),
+});
+export type BackupSettings = z.infer<typeof backupSettingsSchema>;
+
+export function locationOf(store: BackupStore): string {
+  return store.kind === 'folder' ? store.path : store.url;
+}
+
+/** The settings without keys and certificates, small enough for each sample. */
+export const handlingSchema = z.object({ keep: keepSchema, isEncrypted: z.boolean(), location: z.string().nullable() });
+export type Handling = z.infer<typeof handlingSchema>;
+
+export function handlingOf({ keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {}): Handling {
+  return { keep, isEncrypted: recipients !== undefined, location: store ? locationOf(store) : null };
+}
+
+const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
+
+/** What the name of a scheduled backup says, such as `orders.c-k3x9q2ab.20261126T120000.000Z.backup.age`. */
+export interface NamedBackup {
+  readonly name: string;
+  readonly clusterName: string;
+  readonly clusterId: string;
+  readonly createdAtUnixMs: number;
+  readonly isEncrypted: boolean;
+}
+
+export function backupName({
+  clusterName,
+  clusterId,
+  createdAtUnixMs,
+  isEncrypted,
+}: Omit<NamedBackup, 'name'>): string {
+  const time = new Date(createdAtUnixMs).toISOString().replaceAll(/[-:]/g, '');
+  return `${clusterName}.${clusterId}.${time}.backup${isEncrypted ? '.age' : ''}`;
+}
+
+/** null: no node gives a backup this name. */
+export function readBackupName(name: string): NamedBackup | null {
+  const [, clusterName = '', clusterId = '', year, month, day, hour, minute, second, ms, age] = NAME.exec(name) ?? [];
+  const createdAtUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${ms}Z`);
+  if (Number.isNaN(createdAtUnixMs)) return null;
+  return { name, clusterName, clusterId, createdAtUnixMs, isEncrypted: age !== undefined };
+}
+
+/** Added to a backup's name for the file of its note. */
+export const NOTE_ENDING = '.json';
+
+/** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
+export const backupNoteSchema = z.object({
+  name: z.string().regex(NAME),
+  clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  clusterId: z.string().regex(/^c-[a-z0-9]{8}$/),
+  nodeName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  createdAtUnixMs: z.number().min(0).max(8e15),
+  isEncrypted: z.boolean(),
+  revision: z.number().int().min(1),
+  /** Where in which log it was taken, so that pieces can continue it. Earlier releases note neither. */
+  slot: z.number().int().min(0).optional(),
+  generationId: generationIdSchema.optional(),
+  /** The keys that it is encrypted to. Missing before 0.5.0. */
+  keyId: keyIdSchema.optional(),
+  /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
+  sentBy: z.number().int().optional(),
+  snapshotBytes: z.number().int().min(1),
+  fileBytes: z.number().int().min(1),
+  fileSha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+export type BackupNote = z.infer<typeof backupNoteSchema>;
+
+/** How a copy differs from its note. null: it does not. */
+export function flawOf(copy: Pick<BackupNote, 'fileBytes' | 'fileSha256'>, note: typeof copy): string | null {
+  if (copy.fileBytes < note.fileBytes) return `it is cut off after ${copy.fileBytes} of ${note.fileBytes} bytes`;
+  return copy.fileSha256 === note.fileSha256 ? null : 'it is damaged: its SHA-256 does not match';
+}
+
+/** null: the text is no note. */
+export function noteIn(text: string): BackupNote | null {
+  try {
+    return backupNoteSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+const troubleSchema = z.object({
+  condition: z.enum(['backupFailed', 'backupOverdue']).catch('backupFailed'),
+  text: z.string(),
+  nextStep: z.string(),
+});
+export type BackupTrouble = z.infer<typeof troubleSchema>;
+
+const logReportSchema = z.object({
+  /** The report with the highest one is the newest. */
+  version: z.number(),
+  /** The latest point that the store can restore. null: there is none in this generation. Missing: unknown. */
+  restorable: pointSchema.nullish(),
+  trouble: troubleSchema.nullable(),
+});
+export type LogReport = z.infer<typeof logReportSchema>;
+
+/** What one node knows of the whole cluster's scheduled backups. */
+export const backupReportSchema = z.object({
+  /** When the last good one began. null: it knows of none. */
+  lastAtUnixMs: z.number().nullable(),
+  trouble: troubleSchema.nullable(),
+  /** When it last compared with a quorum, and whether nothing was left to do then. */
+  lookedAtUnixMs: z.number(),
+  isSettled: z.boolean(),
+  /** What this node follows. Nodes of earlier releases do not report it. */
+  everyMs: z.number().optional(),
+  handling: handlingSchema.optional(),
+  /** The member that has last sent to the folder, if that was on its host's own disk. */
+  ownDiskOf: z.number().int().optional(),
+  /** When it last pruned the store, and why expired backups are still there. */
+  pruning: z.object({ atUnixMs: z.number(), warning: z.string().optional() }).optional(),
+  /** The newest backup that it knows to be in the store. It has a `revision` only if it is of this generation. */
+  sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
+  /** Only while the log follows the backups to their store. */
+  log: logReportSchema.optional(),
+  /** Only with a destination. Missing before 0.5.0. */
+  verification: verificationReportSchema.optional(),
+});
+export type BackupReport = z.infer<typeof backupReportSchema>;
+
+/** A node may be behind: the others may know of a later backup, or have seen since that all is well. */
+export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble | null {
+  const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupReport) =>
+    reports.some((other) =>
+      trouble?.condition === 'backupOverdue'
+        ? (other.lastAtUnixMs ?? 0) > (lastAtUnixMs ?? 0)
+        : other.isSettled && other.lookedAtUnixMs >= lookedAtUnixMs,
+    );
+  const ofBackups = reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble;
+  // A node that has just started, or has had no quorum, does not know yet that the log is late.
+  const logs = reports.flatMap(({ log }) => log ?? []);
+  const timeOf = ({ restorable }: LogReport) => restorable?.untilUnixMs ?? 0;
+  const isPassed = (late: LogReport) => logs.some((other) => other.trouble === null && timeOf(other) > timeOf(late));
+  const ofLog = logs.find((log) => log.trouble !== null && !isPassed(log))?.trouble;
+  const problem = reports.map(({ verification }) => verification?.problem).find((one) => one?.isLasting);
+  return (
+    ofBackups ??
+    ofLog ??
+    (problem ? { condition: 'backupFailed', text: problem.text, nextStep: problem.nextStep } : null)
+  );
+}

@@ -1,0 +1,108 @@
+/** What a store can restore: a backup, and every moment after it that an unbroken row of pieces reaches. */
+import * as z from 'zod';
+import type { BackupNote } from './backups.ts';
+import { parseGenerationId } from '../cluster/generation.ts';
+import type { Piece } from './pieces.ts';
+
+const momentSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
+export type Moment = z.infer<typeof momentSchema>;
+
+/** The first whole second of a period that begins at this moment. An earlier one cannot be restored. */
+export const firstSecondOf = ({ atUnixMs }: Moment) => Math.ceil(atUnixMs / 1000) * 1000;
+
+const periodSchema = z.object({
+  clusterId: z.string(),
+  generation: z.number(),
+  generationId: z.string(),
+  from: momentSchema,
+  to: momentSchema,
+});
+export type Period = z.infer<typeof periodSchema>;
+
+const gapSchema = z.object({
+  clusterId: z.string(),
+  /** `newGeneration`: a restore in place or a recovery lies in it. */
+  cause: z.enum(['logMissing', 'newGeneration']),
+  /** The last good moment before it. */
+  from: momentSchema,
+  /** null: no period follows. */
+  to: momentSchema.nullable(),
+});
+export type Gap = z.infer<typeof gapSchema>;
+
+/** Both are oldest first. A backup that no piece follows is in no period, but can still be restored. */
+export const restorableSchema = z.object({ periods: z.array(periodSchema), gaps: z.array(gapSchema) });
+export type Restorable = z.infer<typeof restorableSchema>;
+
+type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId'>;
+
+/**
+ * The unbroken row of pieces that continues a backup, in the order of a replay. A piece may begin with slots that are
+ * applied already. Empty for the backup of an earlier release, whose note has no slot.
+ */
+export function piecesAfter<T extends Piece>(backup: Base, pieces: readonly T[]): T[] {
+  return rowAfter(backup, inOrder(pieces.filter(({ generationId }) => generationId === backup.generationId)));
+}
+
+function inOrder<T extends Piece>(pieces: readonly T[]): T[] {
+  return pieces.toSorted((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
+}
+
+function rowAfter<T extends Piece>({ slot, createdAtUnixMs }: Base, ordered: readonly T[]): T[] {
+  if (slot === undefined) return [];
+  const row: T[] = [];
+  let reached = { lastSlot: slot, untilUnixMs: createdAtUnixMs };
+  for (const piece of ordered) {
+    const isFurther = (piece.lastSlot - reached.lastSlot || piece.untilUnixMs - reached.untilUnixMs) > 0;
+    if (!isFurther || piece.firstSlot > reached.lastSlot + 1) continue;
+    row.push(piece);
+    reached = piece;
+  }
+  return row;
+}
+
+/** A piece with a flaw continues no period, but shows that the log went on. */
+type FoundPiece = Piece & { readonly flaw?: string };
+
+/** The backups and pieces may be of several clusters, and may be given twice. */
+export function restorableOf(backups: readonly Base[], pieces: readonly FoundPiece[]): Restorable {
+  const piecesOf = Map.groupBy(pieces, ({ generationId }) => generationId);
+  const all = [...Map.groupBy(backups, ({ generationId }) => generationId)]
+    .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(piecesOf.get(id) ?? []))))
+    .sort((a, b) => a.generation - b.generation || a.from.revision - b.from.revision);
+  const gaps = [...Map.groupBy(all, ({ clusterId }) => clusterId).values()].flatMap((periods) =>
+    periods.flatMap(({ clusterId, generationId, to: from, isOpen }, at): Gap[] => {
+      const next = periods[at + 1];
+      if (next === undefined) return isOpen ? [{ clusterId, cause: 'logMissing', from, to: null }] : [];
+      const cause = next.generationId === generationId ? 'logMissing' : 'newGeneration';
+      return [{ clusterId, cause, from, to: next.from }];
+    }),
+  );
+  return { periods: all.map((period) => periodSchema.parse(period)), gaps };
+}
+
+/** `isOpen`: the store has pieces of later slots, which the period does not reach. */
+function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundPiece[]) {
+  const { clusterId, number: generation } = parseGenerationId(generationId);
+  const periods: (Period & { isOpen: boolean })[] = [];
+  const intact = ordered.filter(({ flaw }) => flaw === undefined);
+  let reachedSlot = -1;
+  for (const backup of backups.toSorted(
+    (a, b) => (a.slot ?? 0) - (b.slot ?? 0) || a.createdAtUnixMs - b.createdAtUnixMs,
+  )) {
+    const { slot = 0, createdAtUnixMs, revision } = backup;
+    const from = { atUnixMs: createdAtUnixMs, revision };
+    const current = periods.at(-1);
+    if (current !== undefined && slot <= reachedSlot) {
+      if (slot === reachedSlot && createdAtUnixMs > current.to.atUnixMs) current.to = from;
+      continue;
+    }
+    if (rowAfter(backup, ordered).length === 0) continue;
+    const last = rowAfter(backup, intact).at(-1) ?? { lastSlot: slot, untilUnixMs: createdAtUnixMs, revision };
+    reachedSlot = last.lastSlot;
+    const to = { atUnixMs: Math.max(last.untilUnixMs, createdAtUnixMs), revision: last.revision };
+    const isOpen = reachedSlot < (ordered.at(-1)?.lastSlot ?? 0);
+    periods.push({ clusterId, generation, generationId, from, to, isOpen });
+  }
+  return periods;
+}

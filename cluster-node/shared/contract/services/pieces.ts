@@ -1,0 +1,60 @@
+/**
+ * The chosen log follows the backups to their store in *pieces*. A piece's name says all that a listing needs, so it has
+ * no note. Pieces may overlap, and one without entries says that nothing was written until its time.
+ */
+import * as z from 'zod';
+import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
+
+const whole = z.number().int().min(0);
+
+export const pieceSchema = z.object({
+  generationId: generationIdSchema,
+  firstSlot: whole.min(1),
+  /** `firstSlot - 1`: it has no entries. */
+  lastSlot: whole,
+  /** After `lastSlot`. */
+  revision: whole.min(1),
+  /** Every write that was acknowledged before this time is at or below `lastSlot`. */
+  untilUnixMs: whole.max(2.5e14),
+});
+export type Piece = z.infer<typeof pieceSchema>;
+
+export interface NamedPiece extends Piece {
+  /** Its path in the store, such as `c-k3x9q2ab.log/20261126T120030.000Z.g1.s1201-1340.r977.piece.age`. */
+  readonly name: string;
+  readonly isEncrypted: boolean;
+}
+
+const NAME =
+  /^(c-[a-z0-9]{8})\.log\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z\.g(?:1|(\d{1,7})-(\d{1,15}))\.s(\d{1,15})-(\d{1,15})\.r(\d{1,16})\.piece(\.age)?$/;
+
+export const pieceNameSchema = z.string().regex(NAME);
+
+/** The folder in the store. It keeps the pieces out of the listing of backups. */
+export function pieceFolderOf(clusterId: string): string {
+  return `${clusterId}.log`;
+}
+
+/** What the names of a cluster's pieces of that time begin with. So names sort by time. */
+export function pieceNameStart(clusterId: string, untilUnixMs: number): string {
+  return `${pieceFolderOf(clusterId)}/${new Date(untilUnixMs).toISOString().replaceAll(/[-:]/g, '')}`;
+}
+
+export function pieceName(piece: Piece, { isEncrypted }: { readonly isEncrypted: boolean }): string {
+  const { clusterId, number, startedAtUnixMs } = parseGenerationId(piece.generationId);
+  const generation = number === 1 ? 'g1' : `g${number}-${startedAtUnixMs}`;
+  const content = `s${piece.firstSlot}-${piece.lastSlot}.r${piece.revision}`;
+  return `${pieceNameStart(clusterId, piece.untilUnixMs)}.${generation}.${content}.piece${isEncrypted ? '.age' : ''}`;
+}
+
+/** null: no node gives a piece this name. */
+export function readPieceName(name: string): NamedPiece | null {
+  const [, clusterId, year, month, day, hour, minute, second, number, started, first, last, revision, age] =
+    NAME.exec(name) ?? [];
+  const untilUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
+  const [firstSlot, lastSlot] = [Number(first), Number(last)];
+  if (clusterId === undefined || Number.isNaN(untilUnixMs) || firstSlot < 1 || lastSlot < firstSlot - 1) return null;
+  const generationId = number === undefined ? clusterId : `${clusterId}/${number}/${started}`;
+  const isEncrypted = age !== undefined;
+  return { name, generationId, firstSlot, lastSlot, revision: Number(revision), untilUnixMs, isEncrypted };
+}

@@ -1,0 +1,49 @@
+/**
+ * `synod-node replay` executes pieces of the log on a backup's snapshot, on the console's computer. The job is on its
+ * standard input, because it may hold a secret key. It prints one line of JSON for each event, and the outcome last.
+ */
+import * as z from 'zod';
+import { pieceNameSchema } from './pieces.ts';
+import { salvagedSchema } from '../cluster/salvage.ts';
+
+/** The moment to restore. */
+export const restoreTargetSchema = z.discriminatedUnion('kind', [
+  /** The last revision that is not after it, with the users, roles and leases of that time. */
+  z.object({ kind: z.literal('time'), atUnixMs: z.number().int().min(0).max(8e15) }),
+  /** Right after this revision was made. */
+  z.object({ kind: z.literal('revision'), revision: z.number().int().min(1) }),
+  /** All that has reached the store. */
+  z.object({ kind: z.literal('latest') }),
+]);
+export type RestoreTarget = z.infer<typeof restoreTargetSchema>;
+
+export const replayJobSchema = z.object({
+  snapshot: z.string(),
+  /** Each file has the named pieces, as formats/file-stream.ts says. */
+  files: z.array(z.object({ path: z.string(), names: z.array(pieceNameSchema) })),
+  /** The text of age's file of secret keys. */
+  identity: z.string(),
+  target: restoreTargetSchema,
+  /** The snapshot file to write. */
+  to: z.string(),
+});
+export type ReplayJob = z.infer<typeof replayJobSchema>;
+
+const outcomeSchema = z.discriminatedUnion('kind', [
+  /** `pieces`: how many it has checked. `revisionAtUnixMs` null: the revision's time is not recorded. */
+  salvagedSchema.extend({ kind: z.literal('reached'), pieces: z.number(), revisionAtUnixMs: z.number().nullable() }),
+  /** `index` counts through all files. `reason` completes "it cannot be used: …". */
+  z.object({ kind: z.literal('badPiece'), index: z.number(), reason: z.string() }),
+  z.object({ kind: z.literal('badSnapshot'), reason: z.string() }),
+  /** A backup also has what was written in the instant after it began. */
+  z.object({ kind: z.literal('snapshotTooLate') }),
+  /** The revisions after this one have no time, and may be before or after the target. */
+  z.object({ kind: z.literal('notRecorded'), revision: z.number() }),
+]);
+export type ReplayOutcome = z.infer<typeof outcomeSchema>;
+
+export const replayLineSchema = z.union([z.object({ kind: z.literal('progress'), slot: z.number() }), outcomeSchema]);
+export type ReplayLine = z.infer<typeof replayLineSchema>;
+
+/** A time that is this far ahead of a later one in the log is from a wrong clock. */
+export const CLOCK_DOUBT_MS = 60_000;

@@ -1,0 +1,145 @@
+import { describe, expect, test } from 'vitest';
+import type { PathState } from '../contract/clients/probes.ts';
+import { pack, recordedSampleSchema, unpack } from '../contract/calls/recording.ts';
+import { probeFigure, type Refusal, type ServingReport, servingFigures } from '../contract/clients/serving.ts';
+import { clientServiceOf, earlierReport, recordedClientService } from './client-service.ts';
+
+const SLOTS = [1, 2, 3];
+const quiet: ServingReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
+
+/** `paths`: the state of all paths to a node. */
+function nodes(paths: Record<number, PathState> = {}, reports: Record<number, Partial<ServingReport>> = {}) {
+  return SLOTS.map((memberSlot) => {
+    const probes = SLOTS.filter((to) => to !== memberSlot).map((to) => ({ memberSlot: to, state: paths[to] ?? 'ok' }));
+    return { memberSlot, report: { ...quiet, probes, ...reports[memberSlot] } };
+  });
+}
+
+const allDropped = { 1: 'dropped', 2: 'dropped', 3: 'dropped' } as const;
+
+describe('probes', () => {
+  test('a closed port impairs, and all closed ports stop', () => {
+    expect(clientServiceOf(nodes({ 2: 'dropped' }))).toEqual({
+      state: 'impaired',
+      findings: [{ kind: 'dropped', memberSlots: [2], seenBy: [1, 3] }],
+    });
+    expect(clientServiceOf(nodes(allDropped)).state).toBe('stopped');
+  });
+
+  test('it has not stopped while a connected client is served, or the console gets through', () => {
+    expect(clientServiceOf(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
+    expect(clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
+  });
+
+  test('does not take a probe through SSH for an open port', () => {
+    const stateWith = (isThroughSsh: boolean) =>
+      clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
+    expect([stateWith(false), stateWith(true)]).toEqual(['impaired', 'stopped']);
+  });
+
+  test('paths that never worked, and those to nodes that are down, are no finding', () => {
+    expect(clientServiceOf(nodes({ 1: 'notWatched', 2: 'notWatched', 3: 'notWatched' })).state).toBe('served');
+    expect(clientServiceOf(nodes({ 3: 'rejected' }).slice(0, 2)).state).toBe('served');
+    expect(clientServiceOf([])).toEqual({ state: 'served', findings: [] });
+  });
+
+  test("a single node's call to itself does not outweigh the console's", () => {
+    const single = [{ memberSlot: 1, report: { ...quiet, probes: [{ memberSlot: 1, state: 'ok' as const }] } }];
+    expect(clientServiceOf(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
+  });
+});
+
+describe('counted calls', () => {
+  test.each<[string, Partial<Refusal>, number | null, string]>([
+    ['authentication was enabled under working clients', { wasServed: true }, 8100, 'stopped'],
+    ['they were served a moment ago', { wasServed: true, forMs: 3500 }, 3600, 'impaired'],
+    ['another client calls every 15 s', { wasServed: true, forMs: 40_000 }, 14_000, 'impaired'],
+    ['an administrator got through once, a minute ago', { wasServed: true, forMs: 90_000 }, 61_000, 'stopped'],
+    ['every call since the start has ended with an error', { reason: 'internal' }, null, 'stopped'],
+    ['one burst of calls was too much for an idle node', { reason: 'overloaded', forMs: 900 }, null, 'impaired'],
+    ['one client lost its user among working ones', { wasServed: true }, 300, 'served'],
+    ['one that never worked, among clients that call rarely', { forMs: 90_000 }, 40_000, 'served'],
+    ['the working ones have left', { forMs: 900_000 }, 70_000, 'served'],
+    ['the only client never worked', {}, null, 'impaired'],
+    ['clients that reconnect are turned away', { reason: 'handshake' }, 8500, 'stopped'],
+    ['the node refuses one costly call again and again', { reason: 'overloaded', forMs: 0 }, 10, 'impaired'],
+    ['the last success was 5 s ago', { wasServed: true, forMs: 5000 }, 5000, 'impaired'],
+    ['it was just longer ago', { wasServed: true, forMs: 5000 }, 5001, 'stopped'],
+    ['another one was served 5 s ago, during the refusals', { wasServed: true }, 5000, 'served'],
+    ['another one was served 2 s after they began', {}, 6000, 'served'],
+    ['it was served a moment earlier, by a call that was under way', {}, 6001, 'stopped'],
+    ['they began 10 s after the last success', {}, 18_000, 'stopped'],
+    ['they began later', {}, 18_001, 'served'],
+    ['an overload has lasted 5 s', { reason: 'overloaded', forMs: 5000 }, null, 'impaired'],
+    ['it has lasted longer', { reason: 'overloaded', forMs: 5001 }, null, 'stopped'],
+    ['the node is overloaded beside working clients', { reason: 'overloaded' }, 10, 'impaired'],
+    ['it has no connection left beside working clients', { reason: 'connectionLimit' }, 10, 'impaired'],
+    ['it fails beside working clients', { reason: 'internal' }, 10, 'impaired'],
+  ])('%s', (_, change, servedMsAgo, state) => {
+    const refusal: Refusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
+    expect(clientServiceOf(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
+  });
+
+  test('refused puts and a stalled log count although probes and reads succeed', () => {
+    const full = { refusesPuts: true, servedMsAgo: 5 };
+    expect(clientServiceOf(nodes({}, { 1: full })).state).toBe('impaired');
+    expect(clientServiceOf(nodes({}, { 1: full, 2: full, 3: full })).state).toBe('stopped');
+    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 900 } })).state).toBe('served');
+    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 3000, servedMsAgo: 5 } })).state).toBe('stopped');
+  });
+});
+
+test('a flight record is judged like the live reports', () => {
+  const refusal: Refusal = { reason: 'denied', forMs: 9000, wasServed: true };
+  const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
+  const recorded = live.map(({ memberSlot, report }) => {
+    const peers = report.probes.map((to) => ({ ...to, probe: probeFigure(report.probes, to.memberSlot) }));
+    const figures = { atUnixMs: 0, spanMs: 1000, believedLeader: 1, peers, ...servingFigures(report, memberSlot) };
+    return { memberSlot, sample: unpack(0, pack(recordedSampleSchema.parse(figures))) };
+  });
+  expect(clientServiceOf(live).findings.map(({ kind }) => kind)).toEqual(['denied', 'expired', 'putsRefused']);
+  expect(recordedClientService(recorded)).toEqual(clientServiceOf(live));
+});
+
+test('a record of an earlier release tells of writes and of a full store, and one without a leader of nothing', () => {
+  const stateOf = (figures: object | null) => {
+    const sample = figures && recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures });
+    return recordedClientService([{ memberSlot: 1, sample }]).state;
+  };
+  expect(stateOf({ believedLeader: 1, isMemoryShort: 1 })).toBe('stopped');
+  expect(stateOf({ believedLeader: 1, isMemoryShort: 0 })).toBe('served');
+  expect([stateOf({ believedLeader: 0, isMemoryShort: 1 }), stateOf(null)]).toEqual(['served', 'served']);
+  expect(earlierReport(false, 3)).toEqual({ ...quiet, servedMsAgo: 0 });
+  expect([earlierReport(true, 3).servedMsAgo, earlierReport(false, 0).servedMsAgo]).toEqual([null, null]);
+});
+
+test('nodes that refuse puts speak for silent ones only as a majority, and never for one that takes puts', () => {
+  const stateOf = (...refuses: (boolean | null)[]) =>
+    clientServiceOf(
+      refuses.map((refusesPuts, at) => ({
+        memberSlot: at + 1,
+        report: refusesPuts === null ? null : { ...quiet, refusesPuts },
+      })),
+    ).state;
+  expect([stateOf(true, true, null), stateOf(true, null, null)]).toEqual(['stopped', 'impaired']);
+  expect([stateOf(true, null), stateOf(true, true, false)]).toEqual(['impaired', 'impaired']);
+});
+
+test('what stops clients comes first, and a finding names each node once, in order', () => {
+  const reversed = nodes({ 1: 'dropped', 2: 'dropped' }, { 3: { stalledMs: 3000 } }).toReversed();
+  expect(clientServiceOf(reversed).findings).toEqual([
+    { kind: 'stalled', memberSlots: [3], seenBy: [] },
+    { kind: 'dropped', memberSlots: [1, 2], seenBy: [1, 2, 3] },
+  ]);
+});
+
+test('closed ports stop the cluster once no client was served for more than 5 s', () => {
+  const stateAt = (servedMsAgo: number) => clientServiceOf(nodes(allDropped, { 1: { servedMsAgo } })).state;
+  expect([stateAt(5000), stateAt(5001)]).toEqual(['impaired', 'stopped']);
+});
+
+test('clients that were interrupted at one node have stopped, whatever another node refuses', () => {
+  const refusal = (wasServed: boolean): Refusal => ({ reason: 'denied', forMs: 8000, wasServed });
+  const refusing = nodes({}, { 1: { refusal: refusal(true) }, 2: { refusal: refusal(false) } });
+  expect(clientServiceOf(refusing).state).toBe('stopped');
+});

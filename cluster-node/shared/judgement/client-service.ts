@@ -1,0 +1,214 @@
+/**
+ * Judges whether clients are served at one moment. It needs no history, because the nodes report what has lasted. So a
+ * command that has just started, a running console and the replay of a flight record all come to the same result.
+ */
+import { isMajority } from '../contract/cluster/configuration.ts';
+import { isBroken, type ProbeFailure } from '../contract/clients/probes.ts';
+import type { RecordedSample } from '../contract/calls/recording.ts';
+import { type Refusal, type ServingReport, servingIn } from '../contract/clients/serving.ts';
+import {
+  type ClientFinding,
+  type ClientService,
+  type ClientsView,
+  CONSOLE_SLOT,
+  type ConsolePath,
+} from '../contract/clients/client-service.ts';
+
+/** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
+export interface ServingNode {
+  readonly memberSlot: number;
+  /** null: only its peers know of it. */
+  readonly report: ServingReport | null;
+}
+
+/** While a client was served within this time, the cluster has not stopped. */
+const JUST_SERVED_MS = 5000;
+/** Beside a client that is refused, another one counts as working for this long after its last call. */
+const STILL_WORKING_MS = 60_000;
+/** Calls that were under way, and nodes that apply a change later, succeed for this long after refusals have begun. */
+const OVERLAP_MS = 2000;
+/** Refusals that begin within this time after the last success have interrupted working clients. */
+const INTERRUPTED_MS = 10_000;
+export const STALLED_MS = 3000;
+
+/** The node is at fault in these, however well other clients do. */
+const ownFaults: ReadonlySet<Refusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
+
+interface Judged {
+  readonly findings: readonly ClientFinding[];
+  readonly isStopped: boolean;
+}
+
+/** `fromConsole`: the paths of the console's own probes. A flight record has none. */
+export function clientServiceOf(
+  nodes: readonly ServingNode[],
+  fromConsole: readonly ConsolePath[] = [],
+): ClientService {
+  const servedMsAgo = Math.min(...nodes.map(({ report }) => report?.servedMsAgo ?? Number.POSITIVE_INFINITY));
+  const all = [
+    brokenPaths(nodes, pathsOf(nodes, fromConsole), servedMsAgo),
+    refusedPuts(nodes),
+    stall(nodes),
+    timedOutWrites(nodes),
+    lockedOut(nodes),
+    refusedClients(nodes, servedMsAgo),
+  ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
+  const found = all.flatMap((one) => one.findings);
+  // Where the clients have names, nothing more is said of their kind of failure.
+  const findings = [...Map.groupBy(found, ({ kind }) => kind).values()].flatMap((same) => {
+    const named = same.filter(({ client }) => client !== undefined);
+    return named.length > 0 ? named : same.slice(0, 1);
+  });
+  if (findings.length === 0) return { state: 'served', findings };
+  return { state: all.some(({ isStopped }) => isStopped) ? 'stopped' : 'impaired', findings };
+}
+
+/** The same for the samples that the voters have recorded at one moment. */
+export function recordedClientService(
+  nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
+): ClientService {
+  return clientServiceOf(
+    nodes.flatMap(({ memberSlot, sample }) => {
+      if (!sample?.believedLeader) return [];
+      return {
+        memberSlot,
+        report: servingIn(sample, memberSlot) ?? earlierReport(sample.isMemoryShort === 1, sample.writes),
+      };
+    }),
+  );
+}
+
+/** What is known of a node of an earlier release, which neither probes nor counts calls. */
+export function earlierReport(refusesPuts: boolean, writes: number | null): ServingReport {
+  return { probes: [], servedMsAgo: writes && !refusesPuts ? 0 : null, refusal: null, refusesPuts, stalledMs: 0 };
+}
+
+export function pathsOf(nodes: readonly ServingNode[], fromConsole: readonly ConsolePath[]): ClientsView['paths'] {
+  const probers = [
+    ...nodes.map(({ memberSlot, report }) => ({ from: memberSlot, probes: report?.probes ?? [] })),
+    { from: CONSOLE_SLOT, probes: fromConsole },
+  ];
+  return probers.flatMap(({ from, probes }) =>
+    probes.map(({ memberSlot, ...path }) => ({ from, to: memberSlot, ...path })),
+  );
+}
+
+type Path = ClientsView['paths'][number];
+
+const timesOut = ({ state }: Path) => state === 'dropped' || state === 'unanswered';
+
+/** It times out at a port that another host reaches. */
+function failsAlone(path: Path, paths: readonly Path[]): boolean {
+  return (
+    timesOut(path) &&
+    paths.some(({ from, to, state, isThroughSsh }) => to === path.to && from !== to && state === 'ok' && !isThroughSsh)
+  );
+}
+
+/** The nodes whose own line is at fault: they time out at an open port, and so do paths between them and a second host. */
+export function poorlyConnected(paths: readonly Path[]): number[] {
+  const suspects = paths.filter((path) => path.from !== CONSOLE_SLOT && failsAlone(path, paths));
+  const isConfirmed = ({ from, to }: Path) =>
+    paths.some((other) =>
+      other.from === from
+        ? other.to !== to && failsAlone(other, paths)
+        : other.to === from && other.from !== to && timesOut(other),
+    );
+  return ascending(suspects.filter(isConfirmed).map(({ from }) => from));
+}
+
+/** Clients that are already connected may go on working, so closed ports alone do not stop a cluster. */
+function brokenPaths(nodes: readonly ServingNode[], paths: ClientsView['paths'], servedMsAgo: number): Judged {
+  const poor = poorlyConnected(paths);
+  const ports = nodes.map(({ memberSlot }) => {
+    const inward = paths.filter((path) => path.to === memberSlot && !(poor.includes(path.from) && timesOut(path)));
+    const broken = inward.flatMap(({ from, state }) => (isBroken(state) ? { from, state } : []));
+    // A call from the node's own host passes no firewall.
+    const isOpen = inward.some(
+      ({ from, state, isThroughSsh }) => state === 'ok' && from !== memberSlot && !isThroughSsh,
+    );
+    return { memberSlot, broken, isShut: broken.length > 0 && !isOpen };
+  });
+  const each = ports.flatMap(({ memberSlot, broken }) => broken.map((path) => ({ ...path, to: memberSlot })));
+  const findings = [...Map.groupBy(each, ({ state }): ProbeFailure => state)].map(([kind, same]) => ({
+    kind,
+    memberSlots: ascending(same.map(({ to }) => to)),
+    seenBy: ascending(same.map(({ from }) => from)),
+  }));
+  return { findings, isStopped: ports.every(({ isShut }) => isShut) && servedMsAgo > JUST_SERVED_MS };
+}
+
+/** The nodes that report speak for those that do not, if they are the majority. */
+function refusedPuts(nodes: readonly ServingNode[]): Judged {
+  const refusing = nodes.filter(({ report }) => report?.refusesPuts);
+  const isAnyTaking = nodes.some(({ report }) => report?.refusesPuts === false);
+  return {
+    findings: findingAt('putsRefused', refusing),
+    isStopped: !isAnyTaking && isMajority(refusing.length, nodes.length),
+  };
+}
+
+function stall(nodes: readonly ServingNode[]): Judged {
+  const stalled = nodes.filter(({ report }) => (report?.stalledMs ?? 0) >= STALLED_MS);
+  return { findings: findingAt('stalled', stalled), isStopped: stalled.length > 0 };
+}
+
+/** Only an acknowledged write shows that writes work. */
+function timedOutWrites(nodes: readonly ServingNode[]): Judged {
+  const wroteMsAgo = Math.min(...nodes.map(({ report }) => report?.wroteMsAgo ?? Infinity));
+  const failing = nodes.filter(({ report }) => (report?.writesTimeOutForMs || Infinity) < wroteMsAgo);
+  const areAllKnown = nodes.every(({ report }) => report?.writesTimeOutForMs !== undefined);
+  return { findings: findingAt('timedOut', failing), isStopped: failing.length > 0 && areAllKnown };
+}
+
+function lockedOut(nodes: readonly ServingNode[]): Judged {
+  const findings = new Map<string, ClientFinding>();
+  for (const { memberSlot, report } of nodes)
+    for (const { client, failure } of report?.lockedOut ?? []) {
+      if (failure === 'revoked') continue;
+      const kind =
+        failure === 'unauthenticated' || failure === 'denied' || failure === 'tooLarge' ? failure : 'handshake';
+      const memberSlots = ascending([...(findings.get(client)?.memberSlots ?? []), memberSlot]);
+      findings.set(client, { kind, memberSlots, seenBy: [], client, failure });
+    }
+  return { findings: [...findings.values()], isStopped: false };
+}
+
+/** True for a refusal that a client which is set up wrongly brings on itself. `forMs` 0: the client may still read. */
+export function mayBeOfStrangers({ reason, wasServed, forMs }: Refusal): boolean {
+  return !wasServed && forMs > 0 && !ownFaults.has(reason) && reason !== 'timedOut';
+}
+
+function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Judged {
+  const isOtherServed = ({ forMs }: Refusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
+  // A rare success may be a client's or an administrator's. Beside a client that has stopped working, that is impaired.
+  const isAmongWorking = (refusal: Refusal) =>
+    isOtherServed(refusal) && (!refusal.wasServed || servedMsAgo <= JUST_SERVED_MS);
+  const wouldBeServed = ({ reason, forMs, wasServed }: Refusal) =>
+    wasServed ||
+    ((reason === 'overloaded' || reason === 'internal') && forMs > JUST_SERVED_MS) ||
+    (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
+  const hasInterrupted = (refusal: Refusal) =>
+    servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
+  // Nodes that have served nobody since their start cannot tell who is a stranger.
+  const isOfStranger = (refusal: Refusal) =>
+    mayBeOfStrangers(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
+  const refusing = nodes.flatMap((node) => {
+    const refusal = node.report?.refusal;
+    return refusal && (ownFaults.has(refusal.reason) || !(isAmongWorking(refusal) || isOfStranger(refusal)))
+      ? { ...node, refusal }
+      : [];
+  });
+  return {
+    findings: [...Map.groupBy(refusing, ({ refusal }) => refusal.reason)].flatMap(([kind, at]) => findingAt(kind, at)),
+    isStopped: refusing.some(({ refusal }) => hasInterrupted(refusal)),
+  };
+}
+
+function findingAt(kind: ClientFinding['kind'], nodes: readonly ServingNode[]): ClientFinding[] {
+  return nodes.length === 0 ? [] : [{ kind, memberSlots: nodes.map(({ memberSlot }) => memberSlot), seenBy: [] }];
+}
+
+function ascending(slots: readonly number[]): number[] {
+  return [...new Set(slots)].sort((a, b) => a - b);
+}

@@ -1,0 +1,95 @@
+/** Says in words why clients are not served. */
+import { callOutcomes, handshakeRefusals } from '../contract/clients/client-calls.ts';
+import type { Runbook } from '../contract/common/runbooks.ts';
+import { listed } from '../contract/common/wording.ts';
+import { type ClientFinding, type ClientService, CONSOLE_SLOT } from '../contract/clients/client-service.ts';
+
+interface Words {
+  /** Headlines for a cluster that has stopped, and for one that is impaired. */
+  readonly headlines: readonly [stopped: string, impaired: string];
+  /** `at` names the nodes. */
+  readonly reason: (at: string) => string;
+  readonly runbook?: Runbook;
+}
+
+const failures = { ...callOutcomes, ...handshakeRefusals };
+const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
+const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
+const unanswered = ['Clients get no answers.', 'Some clients get no answers.'] as const;
+
+const words: Readonly<Record<ClientFinding['kind'], Words>> = {
+  dropped: {
+    headlines: cannotConnect,
+    reason: (at) => `Connections to the client port of ${at} time out, as behind a firewall`,
+  },
+  rejected: {
+    headlines: cannotConnect,
+    reason: (at) => `Connections to the client port of ${at} are refused or have no route`,
+  },
+  closed: {
+    headlines: cannotConnect,
+    reason: (at) =>
+      `New connections to the client port of ${at} are closed at once: a limit is reached, or the caller's certificate is not accepted`,
+  },
+  expired: {
+    headlines: cannotConnect,
+    reason: (at) => `The certificate at the client port of ${at} has expired, or a clock is wrong`,
+    runbook: 'certificates-expired',
+  },
+  untrusted: {
+    headlines: cannotConnect,
+    reason: (at) => `The certificate at the client port of ${at} is of another CA or for another address`,
+  },
+  unresolved: {
+    headlines: cannotConnect,
+    reason: (at) => `The host name of ${at} does not resolve: check DNS and /etc/hosts`,
+  },
+  unanswered: { headlines: unanswered, reason: (at) => `Reads at the client port of ${at} get no answer` },
+  handshake: {
+    headlines: cannotConnect,
+    reason: (at) =>
+      `TLS handshakes fail at ${at}: a certificate is missing, expired or not trusted, or clients give up waiting`,
+  },
+  connectionLimit: { headlines: cannotConnect, reason: (at) => `The limit of connections is reached at ${at}` },
+  unauthenticated: {
+    headlines: refused,
+    reason: (at) => `Authentication is on, and clients connect ${at} without a valid user`,
+  },
+  denied: { headlines: refused, reason: (at) => `Clients connect ${at} as users that lack the permission` },
+  tooLarge: { headlines: refused, reason: (at) => `Requests to ${at} are too large` },
+  overloaded: { headlines: refused, reason: (at) => `Requests to ${at} are refused as too many or too costly` },
+  timedOut: { headlines: unanswered, reason: (at) => `Requests to ${at} time out` },
+  internal: { headlines: refused, reason: (at) => `Requests to ${at} end with internal errors` },
+  putsRefused: {
+    headlines: ['Puts are refused.', 'Some puts are refused.'],
+    reason: (at) => `An alarm or the quota refuses puts at ${at}`,
+    runbook: 'quota-reached',
+  },
+  stalled: {
+    headlines: ['Writes are waiting: nothing is committed.', 'Writes are waiting: nothing is committed.'],
+    reason: (at) => `The leader ${at} has proposed writes, but no quorum stores them in time`,
+  },
+};
+
+/** null: there is no finding. */
+export function clientHeadline({ state, findings: [first] }: ClientService): string | null {
+  return first === undefined ? null : words[first.kind].headlines[state === 'stopped' ? 0 : 1];
+}
+
+/** One sentence. */
+export function clientReason(finding: ClientFinding, nameOf: (slot: number) => string): string {
+  const { kind, memberSlots, seenBy, client, failure } = finding;
+  if (client !== undefined && failure !== undefined)
+    return `${client} was served before, and is now refused at ${listed(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
+  const probers = seenBy.map((slot) => proberName(slot, nameOf));
+  const seen = probers.length === 0 ? '' : ` (seen from ${listed(probers)})`;
+  return `${words[kind].reason(listed(memberSlots.map(nameOf)))}${seen}.`;
+}
+
+export function proberName(slot: number, nameOf: (slot: number) => string): string {
+  return slot === CONSOLE_SLOT ? 'this console' : nameOf(slot);
+}
+
+export function runbookFor({ kind }: ClientFinding): Runbook {
+  return words[kind].runbook ?? 'clients-not-served';
+}

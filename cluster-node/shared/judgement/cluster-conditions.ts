@@ -1,0 +1,312 @@
+/** The rows of the table of conditions that are about a cluster as a whole. */
+import type { BackupTrouble } from '../contract/services/backups.ts';
+import type { ClientFinding } from '../contract/clients/client-service.ts';
+import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
+import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
+import { listed } from '../contract/common/wording.ts';
+import { STALLED_MS } from './client-service.ts';
+import { clientHeadline, clientReason } from './client-words.ts';
+import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
+
+const PHASES = {
+  installing: 'Being set up',
+  halfInstalled: 'Its setup was not finished',
+  starting: 'Starting',
+  removing: 'Being removed',
+};
+
+const outage = {
+  health: 'bad',
+  isSummary: true,
+  incident: ['writesStopped', 'bad'],
+  ifPlanned: 'harmlessIfIdle',
+} as const;
+const aboutClients = {
+  advice: () => 'Check the client ports, and what clients are told.',
+  runbook: 'clients-not-served',
+} as const;
+
+export const outages = {
+  noQuorum: {
+    ...outage,
+    rule: ofCluster(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
+      if (hasQuorum !== false || working.length >= size || phase) return null;
+      const fewer = `Fewer than ${size} of ${voters.length} nodes`;
+      return said(`${fewer} work together. It accepts no writes.`, `${fewer} worked together. It accepted no writes.`);
+    }),
+    says: ['has no quorum', 'had no quorum'],
+    headline: 'Writes have stopped',
+    advice: () => 'Bring back the nodes that are missing, or the network between them.',
+    runbook: 'no-quorum',
+  },
+  noLeader: {
+    ...outage,
+    rule: ofCluster(
+      (now) =>
+        now.quorum.hasQuorum === false &&
+        !now.phase &&
+        now.quorum.working.length >= now.quorum.size &&
+        said(`${countIn(now)}. Writes wait.`, `${countIn(now, 'worked')}. Writes waited.`),
+    ),
+    says: ['has no leader', 'had no leader'],
+    headline: 'Writes are waiting for a leader',
+    advice: () => 'Enough nodes run. If they elect no leader within seconds, check the network between them.',
+    runbook: 'no-quorum',
+  },
+  notCommitting: {
+    ...outage,
+    rule: ofCluster(
+      (now) =>
+        stoppedBy(now) === 'stalled' && {
+          ...said('It has a leader, but commits nothing while writes wait.', 'It had a leader, but writes waited.'),
+          hasLastedMs: STALLED_MS,
+        },
+    ),
+    says: ['is not committing writes', 'did not commit writes'],
+    headline: 'Writes are not committed in time',
+    advice: () => 'Check the disks of the nodes, and the network between them.',
+    runbook: 'no-quorum',
+  },
+  putsRefused: {
+    ...outage,
+    rule: ofCluster((now) => stoppedBy(now) === 'putsRefused' && clientsFailing(now)),
+    says: ['refuses puts', 'refused puts'],
+    advice: () => 'Delete keys and compact the history, raise the quota, or disarm the alarm.',
+    runbook: 'quota-reached',
+  },
+  clientsNotServed: {
+    ...outage,
+    ...aboutClients,
+    rule: ofCluster((now) => {
+      const kind = stoppedBy(now);
+      return kind !== null && kind !== 'stalled' && kind !== 'putsRefused' && clientsFailing(now);
+    }),
+    says: ['serves no clients', 'served no clients'],
+    incident: ['clientsNotServed', 'bad'],
+  },
+} as const satisfies Record<string, Condition>;
+
+/** These explain what is found at the nodes, so they come before it. */
+export const overriding = {
+  certificatesExpired: {
+    rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+      if (!endUnixMs || endUnixMs > atUnixMs) return null;
+      const expired = `Certificates expired on ${timeOf(endUnixMs)}`;
+      return said(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
+    }),
+    health: 'warn',
+    says: ['has expired certificates', 'had expired certificates'],
+    advice: () => 'Replace the certificates. No data is lost.',
+    runbook: 'certificates-expired',
+    incident: ['certificates', 'bad'],
+    diagnosis: ['certificatesExpired', 'bad'],
+    explains: ['expired', 'handshake'],
+  },
+  notInService: {
+    rule: ofCluster(
+      ({ phase, quorum }) => phase && !quorum.hasQuorum && { ...quoted(`${PHASES[phase]}.`), headline: PHASES[phase] },
+    ),
+    health: 'unknown',
+    isSummary: true,
+    says: ['is not in service', 'was not in service'],
+  },
+  consoleSlow: {
+    rule: ofCluster(
+      ({ isConsoleSlow, quorum }) =>
+        quorum.hasQuorum === null &&
+        isConsoleSlow &&
+        quoted('This console gets too little CPU time, or was asleep. That says nothing about the cluster.'),
+    ),
+    health: 'unknown',
+    says: ['is out of sight', 'was out of sight'],
+    headline: 'The state is unknown: this console is too slow',
+    advice: () => 'Wait a moment, or end what keeps this computer busy.',
+  },
+  silence: {
+    rule: ofCluster(
+      ({ quorum, isConsoleSlow, phase }) =>
+        quorum.hasQuorum === null &&
+        !isConsoleSlow &&
+        !phase &&
+        said(
+          'This console cannot see whether it accepts writes.',
+          'This console could not see whether it accepted writes.',
+        ),
+    ),
+    health: 'unknown',
+    isSummary: true,
+    says: ['does not answer', 'did not answer'],
+    headline: 'The state is unknown: this console sees too few nodes',
+    advice: () => 'Check the network of this computer, then the hosts.',
+    incident: ['silence', 'warn'],
+    ifPlanned: 'expected',
+  },
+} as const satisfies Record<string, Condition>;
+
+export const warnings = {
+  clientsImpaired: {
+    ...aboutClients,
+    rule: ofCluster((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
+    health: 'warn',
+    isSummary: true,
+    says: ['fails some of its clients', 'failed some of its clients'],
+    incident: ['clientsImpaired', 'warn'],
+    ifPlanned: 'harmlessIfIdle',
+  },
+  clientsFail: {
+    rule: (now) =>
+      now.clients.findings
+        .filter((finding) => !isExplained(finding, now))
+        .map((ofClients) => ({ ...quoted(clientReason(ofClients, nameIn(now))), ofClients })),
+    health: 'warn',
+    says: ['fails clients', 'failed clients'],
+    advice: () => 'Find the clients that fail, and their errors.',
+    remedies: ['showClients'],
+    runbook: 'clients-not-served',
+    diagnosis: ['clientsFail', 'warn'],
+  },
+  faultInjected: {
+    rule: ofCluster(
+      ({ faults = [] }) => faults.length > 0 && quoted(`An injected fault is active: ${listed(faults)}.`),
+    ),
+    health: 'warn',
+    isSummary: true,
+    says: ['has an injected fault', 'had an injected fault'],
+    advice: () => 'Heal the injected fault, or wait until it ends by itself.',
+    remedies: ['healFaults'],
+    diagnosis: ['injectedFault', 'warn'],
+  },
+  unstable: {
+    rule: ({ recurring = [] }) => recurring.map((title) => quoted(`${title}.`)),
+    health: 'warn',
+    says: ['has a recurring problem', 'had a recurring problem'],
+    advice: () => 'See the incident for its cause.',
+  },
+  noMargin: {
+    rule: ofCluster(
+      (now) =>
+        now.quorum.hasQuorum &&
+        now.voters.length >= 3 &&
+        workingIn(now) === now.quorum.size &&
+        !now.nodes.some(({ absence, memberSlot }) => absence === 'awaited' && now.voters.includes(memberSlot)) &&
+        said(`${countIn(now)}, and all of them are needed.`, `${countIn(now, 'worked')}, and all of them were needed.`),
+    ),
+    health: 'warn',
+    isSummary: true,
+    says: ['tolerates no further failure', 'tolerated no further failure'],
+    advice: () => 'Bring back what is missing before you touch another host.',
+    incident: ['noMargin', 'warn'],
+    ifPlanned: 'expected',
+  },
+  votersMissing: {
+    rule: ofCluster((now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quoted(`${countIn(now)}.`)),
+    health: 'warn',
+    isSummary: true,
+    says: ['lacks a node', 'lacked a node'],
+    ifPlanned: 'expected',
+  },
+  // Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets.
+  formerMembersRun: {
+    rule: ofCluster(
+      ({ formerMembers: names = [] }) =>
+        names.length > 0 &&
+        quoted(`The former member${names.length === 1 ? '' : 's'} ${listed(names)} may still serve clients.`),
+    ),
+    health: 'warn',
+    says: ['has a former member that may still run', 'had a former member that may have run'],
+  },
+  slowCommits: {
+    rule: ofCluster(({ slowCommits, quorum }) => {
+      if (!slowCommits || !quorum.hasQuorum) return null;
+      const reached = `The 99th percentile of commits reached ${Math.round(slowCommits.worstMs)} ms`;
+      const usual = `${Number(slowCommits.usualMs.toPrecision(2))} ms`;
+      const isSlight = slowCommits.worstMs < NOTICED_COMMIT_MS;
+      return { ...said(`${reached}; usually it is ${usual}.`, `${reached}; usually it was ${usual}.`), isSlight };
+    }),
+    health: 'warn',
+    says: ['commits slowly', 'committed slowly'],
+    advice: () => 'See the incident for its cause.',
+    incident: ['slowCommits', 'warn'],
+    ifPlanned: 'harmlessIfIdle',
+  },
+  changeUnfinished: {
+    rule: ofCluster(
+      ({ change }) => change?.state === 'blocking' && quoted('Other changes wait for an unfinished one.'),
+    ),
+    health: 'warn',
+    isSummary: true,
+    says: ['has an unfinished change', 'had an unfinished change'],
+  },
+  backupFailed: { ...ofBackups('backupFailed'), says: ['has a backup that fails', 'had a backup that failed'] },
+  backupOverdue: { ...ofBackups('backupOverdue'), says: ['has an overdue backup', 'had an overdue backup'] },
+  certificatesExpiring: {
+    rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
+      if (!endUnixMs || endUnixMs <= atUnixMs || endUnixMs - atUnixMs > RENEW_CERTIFICATES_BEFORE_MS) return null;
+      const end = timeOf(endUnixMs);
+      return said(
+        `Certificates expire on ${end}: replace them before then.`,
+        `The first would have expired on ${end}.`,
+      );
+    }),
+    health: 'warn',
+    says: ['has certificates that expire soon', 'had certificates that were about to expire'],
+    advice: () => 'Replace the certificates.',
+    incident: ['certificates', 'warn'],
+    diagnosis: ['certificatesExpiring', 'warn'],
+  },
+  clientRevoked: {
+    rule: ofCluster(({ nodes }) => {
+      const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
+      const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
+      return names.size > 0 && quoted(`A revoked certificate is still in use, by ${listed([...names])}.`);
+    }),
+    health: 'note',
+    says: ['refuses a revoked client', 'refused a revoked client'],
+  },
+} as const satisfies Record<string, Condition>;
+
+function ofBackups(condition: BackupTrouble['condition']) {
+  const rule = ofCluster(
+    ({ backupTrouble: found }) =>
+      found?.condition === condition && said(`${found.text} ${found.nextStep}`, quoted(found.text).text[1]),
+  );
+  return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
+}
+
+function workingIn({ quorum }: Situation): number {
+  return quorum.working.length + quorum.vouchedFor.length;
+}
+
+function countIn(now: Situation, verb = workingIn(now) > 1 ? 'work' : 'works'): string {
+  const [working, voters] = [workingIn(now), now.voters.length];
+  return `${working === 0 ? 'No node' : voters === 1 ? 'Its only node' : `${working} of ${voters} nodes`} ${verb}`;
+}
+
+/** Why a cluster with a leader serves nobody. A leader that commits nothing is certain, however little else is known. */
+function stoppedBy({ quorum: { hasQuorum }, clients: { state, findings } }: Situation): ClientFinding['kind'] | null {
+  if (state !== 'stopped' || hasQuorum === false) return null;
+  if (findings.some(({ kind }) => kind === 'stalled')) return 'stalled';
+  return hasQuorum ? (findings[0]?.kind ?? null) : null;
+}
+
+function clientsFailing(now: Situation): Occurrence {
+  const { findings } = now.clients;
+  return {
+    ...quoted(findings.map((finding) => clientReason(finding, nameIn(now))).join(' ')),
+    headline: clientHeadline(now.clients)?.slice(0, -1) ?? '',
+    ...(findings[0]?.kind !== 'putsRefused' && { hasLastedMs: BROKEN_AFTER_MS }),
+  };
+}
+
+/** Whether another row says why these clients fail. */
+function isExplained({ kind, client }: ClientFinding, now: Situation): boolean {
+  if (kind === 'expired' || kind === 'handshake')
+    return client === undefined && (now.certificatesExpireAtUnixMs ?? Infinity) <= now.atUnixMs;
+  const waitsForDisk = now.nodes.some(({ isDiskHanging, slowSyncMs }) => isDiskHanging || slowSyncMs !== undefined);
+  if (kind === 'timedOut') return waitsForDisk || now.quorum.hasQuorum === false;
+  return kind === 'dropped' || kind === 'rejected' || kind === 'putsRefused' || kind === 'stalled';
+}
+
+function timeOf(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' at ')} UTC`;
+}

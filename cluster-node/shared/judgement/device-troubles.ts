@@ -1,0 +1,109 @@
+/** Judges what the data lies on, and the network cards. */
+import {
+  type Card,
+  formatSpeed,
+  type Layer,
+  layerDetails,
+  layerName,
+  layersBelow,
+  layerStateInWords,
+  layerStates,
+} from '../contract/host/devices.ts';
+import { listed } from '../contract/common/wording.ts';
+import type { HostReason } from './host-troubles.ts';
+
+/** Plugging in a cable causes a few. */
+const MANY_ERRORS = 10;
+const MOST_NAMED_DRIVES = 3;
+const ACCEPT = "If that is intended, accept the changes of the host's hardware.";
+
+const repairs: Readonly<Partial<Record<Layer['kind'], (name: string) => string>>> = {
+  md: (name) => `Replace the drive, then run \`mdadm /dev/${name} --add DEVICE\`.`,
+  lvm: (name) =>
+    `Replace the drive, then run \`vgextend ${name.split('/')[0]} DEVICE\` and \`lvconvert --repair ${name}\`.`,
+  btrfs: () =>
+    'Replace the drive with `btrfs replace start ID DEVICE MOUNT`. If it works again, scrub and run `btrfs device stats -z MOUNT`.',
+  pool: (name) => `See \`zpool status ${name}\`, and replace the drive with \`zpool replace\`.`,
+  multipath: () => `Check the cables and adapters of its paths: \`multipath -ll\`. ${ACCEPT}`,
+};
+
+/** One reason for each troubled layer, unless one above it is as bad. So a mirror speaks for its drives. */
+export function storageReasons(layers: readonly Layer[]): HostReason[] {
+  const reasons = new Map<string, HostReason>();
+  const covered = new Set<Layer>();
+  for (const layer of layers) {
+    const { level } = layerStates[layer.state];
+    // A read-only file system is found by the disk's own rule, and ends the node.
+    if (level === 'ok' || level === 'unknown' || layer.kind === 'fileSystem' || covered.has(layer)) continue;
+    const below = layersBelow(layers, layer);
+    for (const one of below) if (level === 'bad' || layerStates[one.state].level !== 'bad') covered.add(one);
+    const subject = layerName(layer);
+    reasons.set(subject, { level, subject, text: describe(layer, below), nextStep: adviceOn(layer) });
+  }
+  return [...reasons.values()];
+}
+
+function describe(layer: Layer, below: readonly Layer[]): string {
+  const isMember = repairs[layer.kind] === undefined;
+  const drives = new Set(
+    drivesAtFault(isMember ? [layer, ...below] : below).map((drive) =>
+      describeDrive(drive, layer.kind === 'multipath' ? 'path' : 'drive'),
+    ),
+  );
+  const own = layer.state === 'failed' ? 'has failed' : `is ${layerStateInWords(layer)}`;
+  const first = layer.kind === 'drive' ? [] : [`It lies under the data, and ${own}.`];
+  const more = drives.size > MOST_NAMED_DRIVES ? [`${drives.size} drives are affected.`] : [];
+  return [...first, ...[...drives].slice(0, MOST_NAMED_DRIVES), ...more].join(' ');
+}
+
+/** Each has the state of the member that lies on it. */
+export function drivesAtFault(layers: readonly Layer[]): Layer[] {
+  const isAtFault = ({ state }: Layer) => state === 'failed' || state === 'missing' || state === 'errors';
+  return layers.filter(isAtFault).flatMap((layer) => {
+    const below = layersBelow(layers, layer);
+    const drives = below.some(isAtFault) ? [] : [layer, ...below].filter(({ kind }) => kind === 'drive');
+    return drives.map((drive) => ({ ...drive, state: layer.state }));
+  });
+}
+
+function describeDrive(drive: Layer, noun: string): string {
+  const what = drive.state === 'missing' ? 'is missing' : drive.state === 'failed' ? 'has failed' : 'has errors';
+  // Its successor may have its name by now.
+  return `The ${noun} ${drive.state === 'missing' ? 'that was ' : ''}${drive.name}${layerDetails(drive) && ` (${layerDetails(drive)})`} ${what}.`;
+}
+
+function adviceOn({ kind, name, state }: Layer): string {
+  if (state === 'rebuilding' || state === 'syncing')
+    return 'Wait until that has finished, and pull no other drive meanwhile.';
+  const repair = state === 'failed' && kind !== 'multipath' ? undefined : repairs[kind]?.(name);
+  return repair ?? 'See the kernel log (`dmesg`), and replace the drive. If the data are lost, replace the node.';
+}
+
+export function networkReasons(cards: readonly Card[]): HostReason[] {
+  const ofBonds = [...Map.groupBy(cards, ({ bond }) => bond)].flatMap(([bond, legs]): HostReason[] => {
+    const lost = legs.filter(({ link }) => link === 'down' || link === 'missing');
+    if (bond === undefined || lost.length === 0) return [];
+    const which = lost.map(({ name, link }) => `${name} ${link === 'down' ? 'has no link' : 'has left it'}`);
+    const text = `It has ${legs.filter(({ link }) => link === 'up').length} of its ${legs.length} links: ${listed(which)}.`;
+    const check = `Check the card, the cable and the switch port of ${listed(lost.map(({ name }) => name))}.`;
+    return [{ level: 'bad', subject: `bond ${bond}`, text, nextStep: `${check} ${ACCEPT}` }];
+  });
+  return [...ofBonds, ...cards.flatMap(cardReasons)];
+}
+
+function cardReasons({ name, speed, bestSpeed, burst }: Card): HostReason[] {
+  const found: HostReason[] = [];
+  const say = (text: string, nextStep: string) =>
+    found.push({ level: 'warn', subject: `card ${name}`, card: name, text, nextStep });
+  if (speed !== null && bestSpeed !== null && speed < bestSpeed)
+    say(
+      `It runs at ${formatSpeed(speed)}, and had ${formatSpeed(bestSpeed)} before.`,
+      `Check its cable and its switch port. ${ACCEPT}`,
+    );
+  if (burst !== undefined && burst.errors >= MANY_ERRORS)
+    say(
+      `Its errors are rising: ${burst.errors} packets lately.`,
+      `See which with \`ip -s -s link show ${name}\`, and check its cable and MTU.`,
+    );
+  return found;
+}

@@ -1,0 +1,127 @@
+/**
+ * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
+ * console's samples, from flight records, and from the reports that nodes pass to each other.
+ */
+import type { Alarm } from '../contract/common/alarms.ts';
+import type { BackupTrouble } from '../contract/services/backups.ts';
+import type { ConsolePath } from '../contract/clients/client-service.ts';
+import type { HostFinding } from '../contract/host/host-report.ts';
+import type { ServingReport } from '../contract/clients/serving.ts';
+
+/** What a node says of itself. Lists hold member slots. */
+export interface NodeReport {
+  /** 0: none. */
+  readonly believedLeader: number;
+  readonly leaderBallot: number;
+  readonly reachesQuorum: boolean;
+  /** The members from which messages arrive. */
+  readonly hears: readonly number[];
+  /** Members that it cannot send to, or that have told it of a full disk. */
+  readonly doubts: readonly number[];
+  /** No alarm and no injected fault keeps it from voting. */
+  readonly votes: boolean;
+  readonly alarms: readonly Alarm[];
+  /** null: unknown. */
+  readonly serving: ServingReport | null;
+  readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
+  readonly host?: readonly Omit<HostFinding, 'part'>[] | undefined;
+}
+
+/** Why a node does not report, and whether it may work all the same. */
+export const mayWorkWhile = {
+  /** On request. */
+  stopped: false,
+  /** Its process has ended by itself. */
+  exited: false,
+  starting: false,
+  /** Its process runs, and does not answer. */
+  frozen: false,
+  /** Its host reports without it. */
+  missing: false,
+  /** Its host does not answer the observer. */
+  unreachable: true,
+  /** Its host answers, but cannot run what reports on nodes. */
+  unreported: true,
+  /** The observer has no way to ask it: its record is missing, or it is too old to send reports. */
+  unrecorded: true,
+  /** The observer is still connecting, or is itself too slow to tell. */
+  awaited: true,
+} as const;
+export type Absence = keyof typeof mayWorkWhile;
+
+export interface NodeEvidence {
+  readonly memberSlot: number;
+  readonly nodeId: string;
+  readonly name: string;
+  readonly hostId: string;
+  readonly report: NodeReport | null;
+  /** null: it reports. */
+  readonly absence: Absence | null;
+  /** A sentence with what else is known of its absence. */
+  readonly absenceText?: string | undefined;
+  /** A write to its log does not end, by its own word or by the leader's. */
+  readonly isDiskHanging: boolean;
+  /** Its median sync, while that has been `SLOW_SYNC_MS` or more for some samples. */
+  readonly slowSyncMs?: number | undefined;
+  /** Its host has no CPU time to spare. */
+  readonly isHostBusy?: boolean | undefined;
+  /** It reports again after its process stood still. */
+  readonly hasStoodStill?: boolean;
+  /** An injected fault pauses it, ends it or blocks its disk. */
+  readonly isDisabled?: boolean;
+}
+
+export interface SlowCommits {
+  readonly worstMs: number;
+  readonly usualMs: number;
+}
+
+/** What Synod itself is doing to the cluster. */
+export interface OwnChange {
+  /** `blocking`: it was interrupted, and other changes are refused until it is continued or abandoned. */
+  readonly state: 'running' | 'blocking' | 'interrupted' | 'unapplied' | 'maintenance';
+  /** A clause for the headline, such as "a recovery did not finish". */
+  readonly clause: string;
+  /** The node whose host is in maintenance. */
+  readonly nodeId?: string;
+}
+
+/** Optional fields are known to some observers only. */
+export interface Evidence {
+  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly atUnixMs: number;
+  /** Member slots. Some may be missing in `nodes`. */
+  readonly voters: readonly number[];
+  readonly nodes: readonly NodeEvidence[];
+  readonly certificatesExpireAtUnixMs?: number | null;
+  readonly backupTrouble?: BackupTrouble | null;
+  readonly consolePaths?: readonly ConsolePath[];
+  /** The console has lately stood still, so its observations are late. */
+  readonly isConsoleSlow?: boolean;
+  readonly slowCommits?: SlowCommits | null;
+  /** Titles of the troubles that keep coming back. */
+  readonly recurring?: readonly string[];
+  /** Names of the injected faults that are active. */
+  readonly faults?: readonly string[];
+  /** Names of former members that may still run. */
+  readonly formerMembers?: readonly string[];
+  readonly change?: OwnChange | null;
+  /** The cluster is not meant to serve yet, or any more. */
+  readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
+}
+
+/** How a node and its record tell that the host is busy: by the time that its own thread waits. */
+export function waitsForCpu({
+  cpuWaitMs,
+  spanMs,
+}: {
+  readonly cpuWaitMs: number | null;
+  readonly spanMs: number;
+}): boolean {
+  return (cpuWaitMs ?? 0) >= 0.4 * spanMs;
+}
+
+/** Shorter pauses between a peer's messages are normal. */
+export function silenceLimitMs(electionTimeoutMs: number): number {
+  return Math.max(1000, 2 * electionTimeoutMs);
+}

@@ -1,0 +1,68 @@
+/** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
+import { listed } from '../contract/common/wording.ts';
+import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
+
+/** More nodes are counted. */
+const MOST_NAMES = 2;
+const PLURALS: Readonly<Record<string, string>> = { is: 'are', has: 'have', does: 'do', raises: 'raise' };
+
+/** `ifServed` begins the sentence while all clients can write. */
+export function headlineOf(verdict: Verdict, ifServed: string): string {
+  const [effect, cause] = [effectIn(verdict), causeOf(verdict)];
+  const { change, phase } = verdict.situation;
+  const doing =
+    phase !== undefined && effect !== undefined && change?.state !== 'blocking' ? undefined : change?.clause;
+  if (
+    verdict.level === 'bad' &&
+    doing &&
+    (change?.state === 'blocking' || (change?.state === 'running' && cause === null))
+  )
+    return `${effect}: ${doing}.`;
+  const because = cause === null ? '' : `${effect === undefined ? ', but' : ':'} ${cause}`;
+  return `${effect ?? ifServed}${because}${doing ? `; ${doing}` : ''}.`;
+}
+
+/** The main cause as a clause. null: none is known. */
+export function causeOf(verdict: Verdict): string | null {
+  const cause = mainCauseOf(verdict);
+  if (cause === undefined) return null;
+  if (cause.ofClients?.client !== undefined) return `${cause.ofClients.client} is locked out`;
+  if (cause.node === undefined) return `the cluster ${predicateOf(cause, 1)}`;
+  const names = [
+    ...new Set(verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node?.name) || [])),
+  ];
+  const counted = `${names.length === verdict.situation.nodes.length ? 'all ' : ''}${names.length} nodes`;
+  return `${names.length > MOST_NAMES ? counted : listed(names)} ${predicateOf(cause, names.length)}`;
+}
+
+export function mainCauseOf(verdict: Verdict): Finding | undefined {
+  const { findings, level, situation } = verdict;
+  const { quorum, clients } = situation;
+  if (level === 'unknown') return undefined;
+  const causes = findings.filter(
+    (one) => one.health === 'warn' && one.condition !== 'changeUnfinished' && !isOfChange(one, situation),
+  );
+  const works = new Set([...quorum.working, ...quorum.vouchedFor]);
+  const isMain = ({ condition, node, ofClients }: Finding) => {
+    if (quorum.hasQuorum === false) return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
+    const explains = conditions[condition].explains?.some((kind) => kind === clients.findings[0]?.kind);
+    return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
+  };
+  const main = causes.find(isMain);
+  // A node cannot tell an injected fault from a real one.
+  return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
+}
+
+/** What a condition says of so many nodes. */
+export function predicateOf({ condition }: Pick<Finding, 'condition'>, count: number): string {
+  const [present] = conditions[condition].says;
+  return count === 1 ? present : present.replace(/^\w+/, (verb) => PLURALS[verb] ?? verb);
+}
+
+/** undefined: all clients can write. */
+function effectIn({ findings, level }: Verdict): string | undefined {
+  return findings
+    .filter(({ health }) => health === level)
+    .map(({ headline, condition }) => headline ?? conditions[condition].headline)
+    .find(Boolean);
+}

@@ -1,0 +1,117 @@
+/** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
+import { BUSY_CPU_RATIO, FULL_DISK_RATIO } from '../contract/common/conditions.ts';
+import type { Layer } from '../contract/host/devices.ts';
+import type { Hardware } from '../contract/host/hardware.ts';
+import type { DiskSample, HostSample } from '../contract/calls/sample.ts';
+import { formatPercent } from '../contract/common/wording.ts';
+import { badParts } from './node-conditions.ts';
+import { type Subject, type Trouble, troubleOf } from './trouble.ts';
+
+export interface HostReason {
+  readonly level: 'warn' | 'bad';
+  /** Such as "disk /srv/data" or "memory". */
+  readonly subject: string;
+  /** The network card that it is about. */
+  readonly card?: string | undefined;
+  readonly text: string;
+  readonly nextStep: string;
+}
+
+export const SEE_BUSIEST = "See the host's busiest programs, and limit or move one that does not belong here.";
+export const FREE_SPACE = 'Free some space, or move the data to another disk.';
+
+/** One trouble for each part of the host that is bad. */
+export function hostTroubles(host: Subject, reasons: readonly HostReason[]): Trouble[] {
+  return badParts(reasons).map((part) => troubleOf('hostBad', host, part));
+}
+
+export type Space = Pick<DiskSample, 'mountPoint' | 'totalBytes' | 'freeBytes' | 'inodesTotal' | 'inodesFree'>;
+
+export function spaceReasons(disk: Space): HostReason[] {
+  const subject = `disk ${disk.mountPoint}`;
+  const found: HostReason[] = [];
+  const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
+  const used = share(disk.totalBytes, disk.freeBytes);
+  if (used !== null && used >= 0.97) say('bad', `${formatPercent(used)} of its space is used.`, FREE_SPACE);
+  else if (used !== null && used >= FULL_DISK_RATIO)
+    say('warn', `${formatPercent(used)} of its space is used.`, FREE_SPACE);
+  const inodes = share(disk.inodesTotal, disk.inodesFree);
+  if (inodes !== null && inodes >= 0.9)
+    say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
+  return found;
+}
+
+/** One busy second is no reason: the pressure covers ten seconds, and the load average a minute. */
+export function cpuReasons(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'load1' | 'pressure'>): HostReason[] {
+  const reason = { level: 'warn', subject: 'CPU', nextStep: SEE_BUSIEST } as const;
+  const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);
+  if (waitingPercent >= 60) return [{ ...reason, text: `Tasks wait for a CPU ${waitingPercent} % of the time.` }];
+  const used = host.cpuRatio ?? 0;
+  const isFull = used >= BUSY_CPU_RATIO && (host.load1 ?? 0) >= host.cpuCount / 2;
+  return isFull ? [{ ...reason, text: `${formatPercent(used)} of it is in use.` }] : [];
+}
+
+/** Leaves out the arrays among `underData`, of which `storageReasons` says more. */
+export function raidReasons(hardware: Hardware | null, underData: readonly Layer[] = []): HostReason[] {
+  const others = hardware?.raids.found.filter(
+    (raid) => !underData.some(({ kind, name }) => kind === 'md' && name === raid.name),
+  );
+  return (others ?? []).flatMap(({ name, isActive, disks, working, action, progressRatio }) => {
+    const subject = `array ${name}`;
+    if (!isActive)
+      return [
+        { level: 'bad', subject, text: 'It is not active.', nextStep: `See \`mdadm --detail /dev/${name}\`.` },
+      ] as const;
+    if (disks === null || working === null || working >= disks) return [];
+    const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
+    const text = `${working} of ${disks} disks work${action === null ? '' : `; ${action}${done}`}.`;
+    const nextStep =
+      action === null
+        ? `Replace the missing disk: \`mdadm --detail /dev/${name}\`.`
+        : 'Wait until it has finished, and avoid heavy load on the array until then.';
+    return [{ level: action === null ? 'bad' : 'warn', subject, text, nextStep }] as const;
+  });
+}
+
+export function memoryErrorReasons(hardware: Hardware | null): HostReason[] {
+  return (hardware?.memory.found ?? []).flatMap((controller): HostReason[] => {
+    const { name, corrected, uncorrected, modules } = controller;
+    const where = modules.length === 0 ? name : modules.map(({ label }) => label).join(', ');
+    const nextStep = `Replace the memory module (${where}).`;
+    if (uncorrected > 0)
+      return [
+        {
+          level: 'bad',
+          subject: 'memory',
+          text: `${uncorrected} errors could not be corrected (${where}): data may be corrupted.`,
+          nextStep,
+        },
+      ];
+    return corrected > 0
+      ? [
+          {
+            level: 'warn',
+            subject: 'memory',
+            text: `${corrected} errors were corrected since boot (${where}).`,
+            nextStep,
+          },
+        ]
+      : [];
+  });
+}
+
+export function heatReasons(hardware: Hardware | null): HostReason[] {
+  return (hardware?.temperatures.found ?? []).flatMap(({ sensor, celsius, criticalCelsius }) => {
+    if (criticalCelsius === null || celsius < criticalCelsius - 10) return [];
+    const level = celsius >= criticalCelsius ? 'bad' : 'warn';
+    const text = `${sensor} is at ${celsius} °C, critical is ${criticalCelsius} °C.`;
+    return [
+      { level, subject: 'temperature', text, nextStep: 'Check the fans and the airflow around the host.' },
+    ] as const;
+  });
+}
+
+/** The part that is used. */
+export function share(total: number | null, free: number | null): number | null {
+  return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
+}

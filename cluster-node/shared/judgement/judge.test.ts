@@ -1,0 +1,250 @@
+import { describe, expect, it } from 'vitest';
+import type { AlarmKind } from '../contract/common/alarms.ts';
+import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
+import type { ServingReport } from '../contract/clients/serving.ts';
+import type { Absence, Evidence, NodeEvidence, NodeReport } from './evidence.ts';
+import { headlineOf } from './headline.ts';
+import { type ConditionName, conditionNames, conditions, judge } from './judge.ts';
+import { troublesOf } from './trouble.ts';
+
+const NOW = 1_700_000_000_000;
+const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
+
+type Node =
+  | Absence
+  | (Partial<NodeReport> &
+      Partial<Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy'>>);
+
+/** The first node leads, and each hears those that report. */
+function verdictOn(given: readonly Node[], also: Partial<Evidence> = {}) {
+  const voters = given.map((_, at) => at + 1);
+  const nodes = given.map((node, at): NodeEvidence => {
+    const memberSlot = at + 1;
+    const names = {
+      memberSlot,
+      nodeId: `n-${memberSlot}`,
+      name: `node-${memberSlot}`,
+      hostId: `h-${memberSlot}`,
+      isDiskHanging: false,
+    };
+    if (typeof node === 'string') return { ...names, report: null, absence: node };
+    const hears = voters.filter((slot) => slot !== memberSlot && typeof given[slot - 1] !== 'string');
+    const report = {
+      believedLeader: 1,
+      leaderBallot: 1,
+      reachesQuorum: true,
+      hears,
+      doubts: [],
+      votes: true,
+      alarms: [],
+      serving: quiet,
+    };
+    return { ...names, ...node, report: { ...report, ...node }, absence: null };
+  });
+  return judge({ cluster: { clusterId: 'c-1', name: 'orders' }, atUnixMs: NOW, voters, nodes, ...also });
+}
+
+const alone = { believedLeader: 0, reachesQuorum: false, hears: [] };
+const electing = { believedLeader: 0 };
+const under = (kind: AlarmKind, votes = true) => ({ alarms: [{ kind, text: 'it hurts' }], votes });
+const serving = (changes: Partial<ServingReport>) => ({ serving: { ...quiet, ...changes } });
+const full = { ...under('memoryShort'), ...serving({ refusesPuts: true }) };
+const lockedOut = (failure: 'expired' | 'revoked') => serving({ lockedOut: [{ client: 'shop at 10.0.0.9', failure }] });
+const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
+  backupTrouble: { condition, text: 'It fails.', nextStep: 'Mend it.' },
+});
+const probing = (paths: Record<number, 'ok' | 'dropped'>) =>
+  serving({ probes: Object.entries(paths).map(([to, state]) => ({ memberSlot: Number(to), state })) });
+const third = (node: Node) => [{}, {}, node];
+
+/** Every condition needs an example here: the nodes, level and headline, and other evidence. */
+const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
+  noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not answer.'],
+  noLeader: [[electing, electing, electing], 'bad Writes are waiting for a leader.'],
+  notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed in time.'],
+  putsRefused: [[full, full, full], 'bad Puts are refused: all 3 nodes have reached the quota.'],
+  clientsNotServed: [
+    [{ ...serving({ writesTimeOutForMs: 6000, wroteMsAgo: 9000 }), slowSyncMs: 2500 }],
+    'bad Clients get no answers: node-1 has a slow disk.',
+  ],
+  certificatesExpired: [
+    [{}],
+    'warn Fine, but the cluster has expired certificates.',
+    { certificatesExpireAtUnixMs: NOW },
+  ],
+  notInService: [[alone, 'starting', 'starting'], 'unknown Starting.', { phase: 'starting' }],
+  consoleSlow: [
+    [{}, 'awaited', 'awaited'],
+    'unknown The state is unknown: this console is too slow.',
+    { isConsoleSlow: true },
+  ],
+  silence: [
+    ['stopped', 'unreachable', 'unreachable'],
+    'unknown The state is unknown: this console sees too few nodes.',
+  ],
+  diskFull: [third(under('diskFull', false)), 'warn Fine, but node-3 has a full disk.'],
+  alarmStopsVotes: [third(under('logDiffers', false)), 'warn Fine, but node-3 cannot vote.'],
+  alarmStopsPuts: [third(full), 'warn Some puts are refused: node-3 has reached the quota.'],
+  alarmActivated: [
+    [{ ...full, ...under('activated') }],
+    'bad Puts are refused: node-1 has an alarm that a client activated.',
+  ],
+  nodeDown: [['exited', 'exited', 'unreachable'], 'bad Writes have stopped: node-1 and node-2 are down.'],
+  nodeFrozen: [third('frozen'), 'warn Fine, but node-3 is frozen.'],
+  nodeStopped: [third('stopped'), 'warn Fine, but node-3 is stopped.'],
+  diskHangs: [[{}, { isDiskHanging: true }, 'unreachable'], 'bad Writes have stopped: node-2 has a disk that hangs.'],
+  nodeMissing: [['missing', 'missing', 'missing'], 'bad Writes have stopped: all 3 nodes are not found.'],
+  nodeSilent: [third('unreachable'), 'warn Fine, but node-3 does not answer.'],
+  nodeUnreported: [third('unreported'), 'warn Fine, but node-3 does not report.'],
+  namesUnresolved: [
+    third({ ...alone, ...under('nameUnresolved') }),
+    'warn Fine, but node-3 cannot resolve a host name.',
+  ],
+  nodeCutOff: [[{ hears: [2] }, {}, {}], 'warn Fine, but node-3 is cut off from the leader.'],
+  nodeIsolated: [[alone, alone, alone], 'bad Writes have stopped: all 3 nodes are cut off from the others.'],
+  nodeAstray: [third(electing), 'warn Fine, but node-3 does not follow the leader.'],
+  nodeStarting: [third('starting'), 'warn Fine, but node-3 is starting.'],
+  nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 is frozen.'],
+  linePoor: [
+    [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'ok', 2: 'dropped' })],
+    'warn Some clients cannot connect: node-3 has a network that is full or drops packets.',
+  ],
+  portBlocked: [
+    third({}),
+    'warn Some clients cannot connect: node-2 has a closed client port.',
+    { consolePaths: [{ memberSlot: 2, state: 'dropped' }] },
+  ],
+  alarm: [third(under('snapshotFailed')), 'warn Fine, but node-3 raises an alarm.'],
+  diskSlow: [third({ slowSyncMs: 80 }), 'warn Fine, but node-3 has a slow disk.'],
+  nodeUnwatched: [
+    [{ hears: [2, 3] }, 'unreachable', 'frozen'],
+    'warn Fine, but node-2 and node-3 do not answer this console.',
+  ],
+  hostBad: [[{ host: [{ level: 'bad', subject: 'array md0', text: '', nextStep: '' }] }], 'ok Fine.'],
+  hostBusy: [third({ isHostBusy: true }), 'ok Fine.'],
+  quotaNearlyFull: [[{ store: { bytes: 90, quotaBytes: 100 } }], 'ok Fine.'],
+  clientsImpaired: [[lockedOut('expired')], 'warn Some clients cannot connect: shop at 10.0.0.9 is locked out.'],
+  clientsFail: [
+    [serving({ refusal: { reason: 'overloaded', forMs: 1, wasServed: false } })],
+    'warn Some clients are refused.',
+  ],
+  faultInjected: [[{}], 'warn Fine, but the cluster has an injected fault.', { faults: ['delay'] }],
+  unstable: [[{}], 'warn Fine, but the cluster has a recurring problem.', { recurring: ['It had no quorum'] }],
+  noMargin: [third('unrecorded'), 'warn Fine, but the cluster tolerates no further failure.'],
+  votersMissing: [third('awaited'), 'warn Fine, but the cluster lacks a node.'],
+  formerMembersRun: [
+    [{}],
+    'warn Fine, but the cluster has a former member that may still run.',
+    { formerMembers: ['node-2'] },
+  ],
+  slowCommits: [[{}], 'warn Fine, but the cluster commits slowly.', { slowCommits: { worstMs: 500, usualMs: 4 } }],
+  changeUnfinished: [
+    ['stopped'],
+    'bad Writes have stopped: it did not finish.',
+    { change: { state: 'blocking', clause: 'it did not finish' } },
+  ],
+  backupFailed: [[{}], 'ok Fine.', backup('backupFailed')],
+  backupOverdue: [[{}], 'ok Fine.', backup('backupOverdue')],
+  certificatesExpiring: [
+    [{}],
+    'warn Fine, but the cluster has certificates that expire soon.',
+    { certificatesExpireAtUnixMs: NOW + RENEW_CERTIFICATES_BEFORE_MS },
+  ],
+  clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
+};
+
+const conditionsOf = (...given: Parameters<typeof verdictOn>) =>
+  verdictOn(...given).findings.map(({ condition }) => condition);
+const say = (...given: Parameters<typeof verdictOn>) =>
+  `${verdictOn(...given).level} ${headlineOf(verdictOn(...given), 'Fine')}`;
+
+it.each(conditionNames)('%s', (condition) => {
+  const [nodes, said, also] = examples[condition];
+  expect(conditionsOf(nodes, also)).toContain(condition);
+  expect(say(nodes, also)).toBe(said);
+  const { health, incident } = conditions[condition];
+  expect(health === 'bad').toBe(incident !== undefined && isOutage({ kind: incident[0] }));
+});
+
+it('finds nothing just short of each limit', () => {
+  const node = { ...serving({ stalledMs: 2999, writesTimeOutForMs: 6000 }), store: { bytes: 89, quotaBytes: 100 } };
+  const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
+  expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
+  expect(say([{}], { slowCommits: { worstMs: 499, usualMs: 4 } })).toBe('ok Fine.');
+});
+
+it('blames the line of a node that reaches no port, but no line for one closed port or path', () => {
+  const saturated = [
+    probing({ 2: 'ok', 3: 'dropped' }),
+    probing({ 1: 'ok', 3: 'dropped' }),
+    probing({ 1: 'dropped', 2: 'dropped' }),
+  ];
+  expect(conditionsOf(saturated)).toEqual(['linePoor', 'clientsImpaired']);
+  expect(verdictOn(saturated).situation.clients.findings).toMatchObject([{ memberSlots: [3] }]);
+  expect(conditionsOf(saturated.with(2, probing({ 1: 'ok', 2: 'ok' })))).not.toContain('linePoor');
+  const cut = [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'dropped', 2: 'ok' })];
+  expect(conditionsOf(cut)).not.toContain('linePoor');
+});
+
+it('makes no outage of writes that time out at one node while those of another are unknown', () => {
+  expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no answers.');
+});
+
+describe('the quorum', () => {
+  it.each([
+    [2, 3, 'noMargin'],
+    [1, 3, 'noQuorum'],
+    [4, 5, undefined],
+    [3, 5, 'noMargin'],
+    [2, 5, 'noQuorum'],
+    [2, 4, 'noQuorum'],
+    [2, 2, undefined],
+    [1, 2, 'noQuorum'],
+    [1, 1, undefined],
+  ])('%i working nodes of %i: %s', (working, length, condition) => {
+    const nodes = Array.from({ length }, (_, at): Node => (at < working ? {} : 'stopped'));
+    expect(troublesOf(verdictOn(nodes))[0]?.condition).toBe(condition);
+  });
+
+  it.each<[string, Node[], Partial<Evidence>?]>([
+    ['the console is still connecting', [alone, 'awaited', 'awaited']],
+    ['a node without a leader hears the others', [{ ...electing, hears: [2, 3] }, 'unreachable', 'unreachable']],
+    [
+      'the others answer reads',
+      [alone, 'unreachable', 'unreachable'],
+      { consolePaths: [{ memberSlot: 2, state: 'ok' }] },
+    ],
+  ])('is unknown if %s', (...[, nodes, also]) => expect(verdictOn(nodes, also).level).toBe('unknown'));
+
+  it('has stopped if its leader commits nothing, however little else is known', () => {
+    expect(conditionsOf([serving({ stalledMs: 9000 }), 'awaited', 'awaited'])[0]).toBe('notCommitting');
+  });
+});
+
+it("names Synod's own work instead of what it causes, but not instead of a lost host", () => {
+  const change = { state: 'running', clause: 'it runs' } as const;
+  expect(say(third(alone), { change })).toBe('warn Fine; it runs.');
+  expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not answer; it runs.');
+  expect(say([alone, 'exited', 'stopped'], { change })).toBe('bad Writes have stopped: node-2 is down; it runs.');
+  const maintenance = { state: 'maintenance', clause: 'db3 is away', nodeId: 'n-3' } as const;
+  expect(say(third('unreachable'), { change: maintenance })).toBe('warn Fine; db3 is away.');
+  expect(say([alone, 'exited', 'unreachable'], { change: maintenance })).toBe(
+    'bad Writes have stopped: node-2 is down; db3 is away.',
+  );
+});
+
+it('makes one trouble of the alarms of a node, under the released key', () => {
+  const alarms = [
+    { kind: 'unknown', text: 'node-2 differs. Why?' },
+    { kind: 'diskFull', text: 'no space is left' },
+  ] as const;
+  expect(troublesOf(verdictOn([{ alarms }]))).toMatchObject([
+    {
+      key: 'alarm/n-1',
+      level: 'bad',
+      hostId: 'h-1',
+      title: 'node-1 of orders has a full disk',
+      text: 'No space is left. node-2 differs. Why?',
+    },
+  ]);
+});

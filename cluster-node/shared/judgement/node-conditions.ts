@@ -1,0 +1,310 @@
+/** The rows of the table of conditions that are about one node. */
+import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
+import { DISK_HANGS_AFTER_MS } from '../contract/common/conditions.ts';
+import { formatBytes, formatDuration } from '../contract/common/wording.ts';
+import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
+import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
+import { votes } from './quorum.ts';
+
+const NEARLY_FULL = 0.9;
+
+const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
+const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
+const start = { advice: ({ nodes }: Places) => `Start ${nodes}.`, remedies: ['startNode'] } as const;
+const seeLog = { advice: ({ nodes }: Places) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
+const cutOff = {
+  advice: ({ hosts }: Places) => `Check the network and the firewalls between ${hosts} and the other hosts.`,
+  remedies: ['showHost'],
+  diagnosis: ['cutOff', 'bad'],
+} as const;
+const notCounted = said('It runs, but does not count for the quorum.', 'It ran, but did not count for the quorum.');
+
+export const nodeConditions = {
+  diskFull: {
+    ...alarmed,
+    rule: underAlarm((kind) => kind === 'diskFull'),
+    formerly: 'alarmStopsVotes',
+    says: ['has a full disk', 'had a full disk'],
+    advice: ({ hosts }) =>
+      `Free some space on ${hosts}, or move the data to a larger disk. Until then a node does not vote.`,
+    remedies: ['showHost', 'moveNode'],
+    runbook: 'disk-full',
+    diagnosis: ['diskFull', 'bad'],
+  },
+  alarmStopsVotes: {
+    ...alarmed,
+    ...seeLog,
+    rule: underAlarm((kind) => kind !== 'diskFull' && stoppedByAlarm[kind] === 'votes'),
+    says: ['cannot vote', 'could not vote'],
+    diagnosis: ['alarm', 'warn'],
+  },
+  alarmStopsPuts: {
+    ...alarmed,
+    rule: underAlarm((kind) => kind === 'memoryShort'),
+    says: ['has reached the quota', 'had reached the quota'],
+    advice: () => 'Delete keys and compact the history, or raise the quota.',
+    runbook: 'quota-reached',
+    diagnosis: ['quotaReached', 'bad'],
+    explains: ['putsRefused'],
+  },
+  alarmActivated: {
+    ...alarmed,
+    rule: underAlarm((kind) => kind === 'activated'),
+    formerly: 'alarmStopsPuts',
+    says: ['has an alarm that a client activated', 'had an alarm that a client activated'],
+    advice: () => 'Disarm the alarm.',
+    runbook: 'quota-reached',
+    diagnosis: ['alarmActivated', 'bad'],
+    explains: ['putsRefused'],
+  },
+  nodeDown: {
+    ...down,
+    ...start,
+    rule: whileAbsent('exited', said('Its process has ended.', 'Its process ended.')),
+    says: ['is down', 'was down'],
+    diagnosis: ['failed', 'bad'],
+  },
+  nodeFrozen: {
+    ...down,
+    rule: whileAbsent('frozen', said('Its process runs but does not answer.', 'Its process ran but did not answer.')),
+    says: ['is frozen', 'was frozen'],
+    advice: ({ nodes }) => `Restart ${nodes}.`,
+    remedies: ['restartNode'],
+    diagnosis: ['frozen', 'bad'],
+  },
+  nodeStopped: {
+    ...start,
+    rule: whileAbsent('stopped', quoted('It was stopped on request.')),
+    health: 'warn',
+    says: ['is stopped', 'was stopped'],
+    diagnosis: ['stopped', 'warn'],
+    ifPlanned: 'expected',
+  },
+  diskHangs: {
+    rule: ofNode(({ isDiskHanging }) => {
+      if (!isDiskHanging) return null;
+      const long = `more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
+      const pending = said(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
+      return { ...pending, hasLastedMs: DISK_HANGS_AFTER_MS };
+    }),
+    health: 'warn',
+    says: ['has a disk that hangs', 'had a disk that hung'],
+    advice: ({ hosts }) => `Check the disk of ${hosts}. If it is dead, replace the node.`,
+    remedies: ['showHost', 'replaceNode'],
+    runbook: 'disk-or-host-dead',
+    incident: ['nodeDown', 'warn'],
+    diagnosis: ['diskHangs', 'bad'],
+    explains: ['stalled', 'timedOut'],
+  },
+  nodeMissing: {
+    ...down,
+    rule: whileAbsent('missing', said('Its host reports without it.', 'Its host reported without it.')),
+    says: ['is not found', 'was not found'],
+    advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
+    remedies: ['showHost'],
+    runbook: 'disk-or-host-dead',
+    diagnosis: ['notReporting', 'bad'],
+  },
+  nodeSilent: {
+    ...down,
+    rule: whileAbsent('unreachable', said('Nothing is heard from it.', 'Nothing was heard from it.')),
+    says: ['does not answer', 'did not answer'],
+    advice: ({ hosts }) => `Check power, network and SSH of ${hosts}.`,
+    alertAdvice: 'See in the status whether the node, its host or the network is down, and bring it back.',
+    remedies: ['showHost'],
+    runbook: 'disk-or-host-dead',
+    diagnosis: ['notReporting', 'bad'],
+  },
+  nodeUnreported: {
+    ...down,
+    rule: whileAbsent('unreported', said('Its state is unknown.', 'Its state was unknown.')),
+    says: ['does not report', 'did not report'],
+    advice: ({ hosts }) => `See what keeps ${hosts} from reporting.`,
+    remedies: ['showHost'],
+    diagnosis: ['notReporting', 'bad'],
+  },
+  namesUnresolved: {
+    ...alarmed,
+    rule: underAlarm((kind) => kind === 'nameUnresolved'),
+    formerly: 'alarm',
+    says: ['cannot resolve a host name', 'could not resolve a host name'],
+    advice: ({ hosts }) => `Check DNS and /etc/hosts on ${hosts}.`,
+    remedies: ['showHost'],
+    diagnosis: ['alarm', 'warn'],
+  },
+  nodeCutOff: {
+    ...down,
+    ...cutOff,
+    rule: ofNode((node, now) => isLeftOut(node, now) && isCutOff(node, now) && notCounted),
+    says: ['is cut off from the leader', 'was cut off from the leader'],
+  },
+  nodeIsolated: {
+    ...cutOff,
+    rule: ofNode((node, { quorum, nodes, voters }) => {
+      if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
+      // With fewer it only waits for the others.
+      const able = nodes.filter((one) => votes(one) && voters.includes(one.memberSlot));
+      return able.includes(node) && able.length >= quorum.size && notCounted;
+    }),
+    health: 'warn',
+    says: ['is cut off from the others', 'was cut off from the others'],
+    alertAdvice:
+      'See in the status which hosts run. Check the network between those: cables, traffic, firewalls and MTU.',
+    ifPlanned: 'expected',
+  },
+  nodeAstray: {
+    ...down,
+    ...seeLog,
+    rule: ofNode((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
+    formerly: 'nodeCutOff',
+    says: ['does not follow the leader', 'did not follow the leader'],
+  },
+  nodeStarting: {
+    rule: whileAbsent('starting', quoted('Its process does not answer yet.')),
+    health: 'warn',
+    says: ['is starting', 'was starting'],
+    ifPlanned: 'expected',
+  },
+  nodeStalls: {
+    ...down,
+    rule: ofNode(({ hasStoodStill }) => hasStoodStill && quoted('Its process stood still for seconds.')),
+    formerly: 'nodeFrozen',
+    says: ['is frozen', 'was frozen'],
+    advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
+  },
+  linePoor: {
+    rule: ofNode(
+      ({ memberSlot }, { poorlyConnected }) =>
+        poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
+    ),
+    health: 'warn',
+    says: ['has a network that is full or drops packets', 'had a network that was full or dropped packets'],
+    advice: ({ hosts }) => `Check the traffic, the network cards and the firewall of ${hosts}.`,
+    remedies: ['showHost', 'unwatchPorts'],
+    diagnosis: ['portBlocked', 'warn'],
+    explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
+  },
+  portBlocked: {
+    rule: ofNode(({ memberSlot }, { clients, poorlyConnected }) => {
+      if (poorlyConnected.includes(memberSlot)) return null;
+      const ofClients = clients.findings.find(
+        ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
+      );
+      const how = ofClients?.kind === 'dropped' ? 'is blocked, and connections time out' : 'refuses connections';
+      return ofClients && { ...quoted(`The client port ${how}.`), ofClients };
+    }),
+    health: 'warn',
+    says: ['has a closed client port', 'had a closed client port'],
+    advice: ({ hosts, ports }) => `Open port ${ports} in the firewall of ${hosts}.`,
+    remedies: ['showHost', 'unwatchPorts'],
+    runbook: 'clients-not-served',
+    diagnosis: ['portBlocked', 'bad'],
+    explains: ['dropped', 'rejected'],
+  },
+  alarm: {
+    ...alarmed,
+    ...seeLog,
+    rule: underAlarm((kind) => kind !== 'nameUnresolved' && stoppedByAlarm[kind] === null),
+    says: ['raises an alarm', 'raised an alarm'],
+    diagnosis: ['alarm', 'warn'],
+  },
+  diskSlow: {
+    rule: ofNode(
+      ({ slowSyncMs, isDiskHanging }) =>
+        slowSyncMs !== undefined &&
+        !isDiskHanging &&
+        quoted(`The median sync takes ${formatDuration(Number(slowSyncMs.toPrecision(2)))}.`),
+    ),
+    health: 'warn',
+    says: ['has a slow disk', 'had a slow disk'],
+    advice: ({ hosts }) => `Find what slows the disk of ${hosts}, or move the data to a faster one.`,
+    remedies: ['showHost', 'moveNode'],
+    diagnosis: ['diskSlow', 'warn'],
+    explains: ['stalled', 'timedOut'],
+  },
+  nodeUnwatched: {
+    rule: ofNode(
+      ({ memberSlot }, { quorum }) => quorum.vouchedFor.includes(memberSlot) && quoted('Its peers know that it works.'),
+    ),
+    health: 'warn',
+    says: ['does not answer this console', 'did not answer this console'],
+    advice: ({ hosts }) => `Check SSH and the load of ${hosts}.`,
+    remedies: ['showHost'],
+    diagnosis: ['notReporting', 'bad'],
+    ifPlanned: 'expected',
+  },
+  hostBad: {
+    rule: ({ nodes }) => nodes.flatMap((node) => badParts(node.report?.host).map((found) => ({ ...found, node }))),
+    health: 'note',
+    says: ['has a problem', 'had a problem'],
+    incident: ['host', 'bad'],
+  },
+  hostBusy: {
+    rule: ofNode(({ isHostBusy }) => isHostBusy && quoted('Its host is short of CPU.')),
+    health: 'note',
+    isSummary: true,
+    says: ['has a busy host', 'had a busy host'],
+    advice: ({ hosts }) => `See what uses the CPU of ${hosts}.`,
+  },
+  quotaNearlyFull: {
+    rule: ofNode(({ report }) => {
+      const { store, alarms } = report ?? {};
+      if (alarms?.length || !store?.quotaBytes || store.bytes < NEARLY_FULL * store.quotaBytes) return null;
+      const share = `more than ${100 * NEARLY_FULL} % of ${formatBytes(store.quotaBytes)}`;
+      return said(`Keys and history take ${share}. Above that, puts are refused.`, `Keys and history took ${share}.`);
+    }),
+    health: 'note',
+    says: ['is near the quota', 'was near the quota'],
+    advice: () => 'Delete keys and compact the history, or raise the quota.',
+    runbook: 'quota-reached',
+    incident: ['alarm', 'warn'],
+  },
+} as const satisfies Record<string, Condition>;
+
+/** One occurrence for each part of a host that is judged bad. */
+export function badParts(reasons: NodeReport['host'] = []): Occurrence[] {
+  const bad = reasons.filter(({ level }) => level === 'bad');
+  if (bad.length === 0) return [];
+  return [...Map.groupBy(bad, ({ subject }) => subject)].map(([part, all]) => {
+    const [, past] = quoted(all.map(({ text }) => text).join(' ')).text;
+    return { ...said(all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '), past), part };
+  });
+}
+
+function underAlarm(isMeant: (kind: AlarmKind) => boolean): Condition['rule'] {
+  return ({ nodes }) => {
+    const all: Occurrence[] = [];
+    for (const node of nodes)
+      for (const alarm of node.report?.alarms ?? [])
+        if (isMeant(alarm.kind)) all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm });
+    return all;
+  };
+}
+
+/** A node that its peers vouch for is not in trouble. One that does not vote takes nothing from the health. */
+function whileAbsent(wanted: Absence, usual: Occurrence): Condition['rule'] {
+  return ofNode(({ absence, absenceText, memberSlot }, { quorum, voters }) => {
+    if (absence !== wanted || quorum.vouchedFor.includes(memberSlot)) return null;
+    return { ...(absenceText ? said(absenceText, absenceText) : usual), isSlight: !voters.includes(memberSlot) };
+  });
+}
+
+/** It could vote, and a quorum works without it. */
+function isLeftOut(node: NodeEvidence, { quorum, voters }: Situation): boolean {
+  const { memberSlot } = node;
+  return (
+    quorum.hasQuorum === true && votes(node) && voters.includes(memberSlot) && !quorum.working.includes(memberSlot)
+  );
+}
+
+function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: Situation): boolean {
+  const leader = quorum.leader?.memberSlot ?? 0;
+  if (leader === memberSlot) return false;
+  const isHeard = nodes.find((one) => one.memberSlot === leader)?.report?.hears.includes(memberSlot) ?? true;
+  return !isHeard || !report?.reachesQuorum || !report.hears.includes(leader);
+}
+
+function sentenceOf(text: string): string {
+  // The name of a node keeps its case.
+  return `${text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? '' : '.'}`;
+}

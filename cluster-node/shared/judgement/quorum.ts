@@ -1,0 +1,109 @@
+/** Finds the leader, the voters that work with it, and whether they are a quorum. Lists hold member slots. */
+import { majorityOf } from '../contract/cluster/configuration.ts';
+import { type Evidence, mayWorkWhile, type NodeEvidence } from './evidence.ts';
+
+export interface BelievedLeader {
+  readonly memberSlot: number;
+  readonly ballot: number;
+  /** How many of the reporting nodes follow this leader. It can serve even if some cannot reach it. */
+  readonly believedBy: number;
+  readonly asked: number;
+}
+
+export interface Quorum {
+  readonly size: number;
+  /** null: no reporting node leads or knows a leader. */
+  readonly leader: BelievedLeader | null;
+  /** Voters that lead or follow, and vote. Without a leader, those that reach a quorum. */
+  readonly working: readonly number[];
+  /** Further voters that work, as only their peers can tell. */
+  readonly vouchedFor: readonly number[];
+  /** A quorum works with the leader. null: the observer cannot see that. */
+  readonly hasQuorum: boolean | null;
+}
+
+type Known = Pick<Evidence, 'voters' | 'nodes' | 'consolePaths'>;
+type Reign = Pick<Quorum, 'leader' | 'working' | 'vouchedFor'>;
+
+export function quorumOf(known: Known): Quorum {
+  const size = majorityOf(known.voters.length);
+  const voting = known.nodes.filter(({ memberSlot }) => known.voters.includes(memberSlot));
+  const reigns = claimedLeaders(known.nodes).map((leader) => reignOf(leader, voting));
+  // After a change of leader, some reports are older than the change. So the previous leader counts until a quorum
+  // follows the new one.
+  const quorate =
+    reigns.find(({ working }) => working.length >= size) ??
+    reigns.find(({ working, vouchedFor }) => working.length + vouchedFor.length >= size);
+  if (quorate !== undefined) return { ...quorate, size, hasQuorum: true };
+  const connected = voting.filter((node) => votes(node) && node.report?.reachesQuorum).map(slotOf);
+  const reign = reigns[0] ?? { leader: null, working: connected, vouchedFor: [] };
+  const certain = reign.leader === null ? [] : [...reign.working, ...reign.vouchedFor];
+  const atBest = new Set([...certain, ...mayWorkUnseen(known, reign)]);
+  return { ...reign, size, hasQuorum: atBest.size >= size || answeringUnseen(known).length > 0 ? null : false };
+}
+
+/** True if the node reports, and stores what it is asked to. */
+export function votes({ report, isDiskHanging }: NodeEvidence): boolean {
+  return report !== null && report.votes && !isDiskHanging;
+}
+
+/** Nodes that do not report, but answer the console's linearizable reads. So a quorum has a leader. */
+export function answeringUnseen({ nodes, consolePaths = [] }: Known): NodeEvidence[] {
+  const answers = (slot: number) => consolePaths.some(({ memberSlot, state }) => memberSlot === slot && state === 'ok');
+  return nodes.filter((node) => mayBeHeard(node) && answers(node.memberSlot));
+}
+
+/** A process that does not answer its host in time may only be busy. */
+function mayBeHeard({ absence, isDisabled }: NodeEvidence): boolean {
+  return absence !== null && !isDisabled && (mayWorkWhile[absence] || absence === 'frozen' || absence === 'missing');
+}
+
+/**
+ * The leaders that nodes claim to have, highest ballot first. Claims are up to date: a leader without a quorum steps
+ * down, and a follower forgets a leader that was silent for an election timeout.
+ */
+function claimedLeaders(nodes: readonly NodeEvidence[]): BelievedLeader[] {
+  const reports = nodes.map(({ report }) => report).filter((report) => report !== null);
+  const leaders: BelievedLeader[] = [];
+  for (const { believedLeader: memberSlot, leaderBallot: ballot } of reports) {
+    if (memberSlot === 0 || leaders.some((one) => one.memberSlot === memberSlot && one.ballot === ballot)) continue;
+    const believedBy = nodes.filter((node) => follows(node, { memberSlot, ballot })).length;
+    leaders.push({ memberSlot, ballot, believedBy, asked: reports.length });
+  }
+  return leaders.sort((one, other) => other.ballot - one.ballot);
+}
+
+/** Only the leader must reach a quorum, so its word counts. If it does not report, that of its followers does. */
+function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign {
+  const leading = voting.find(({ memberSlot, report }) => memberSlot === leader.memberSlot && report !== null);
+  const isHeard = (node: NodeEvidence) =>
+    node === leading || (leading?.report?.hears.includes(node.memberSlot) ?? true);
+  const working = voting.filter((node) => follows(node, leader) && votes(node) && isHeard(node));
+  const isVouchedFor = (slot: number) =>
+    (leading ? [leading] : working).some(({ report }) => report?.hears.includes(slot) && !report.doubts.includes(slot));
+  const unseen = voting.filter((node) => mayBeHeard(node) && node.absence !== 'awaited' && !node.isDiskHanging);
+  return { leader, working: working.map(slotOf), vouchedFor: unseen.map(slotOf).filter(isVouchedFor) };
+}
+
+/** Evidence of failure beats missing evidence: a voter that neither the observer nor any witness hears counts as gone. */
+function mayWorkUnseen({ voters, nodes }: Known, { leader }: Reign): number[] {
+  const witnesses = nodes.filter(
+    ({ memberSlot, report }) =>
+      report !== null && (leader === null ? voters.includes(memberSlot) : memberSlot === leader.memberSlot),
+  );
+  return voters.filter((slot) => {
+    const { absence = 'unrecorded', isDiskHanging } = nodes.find(({ memberSlot }) => memberSlot === slot) ?? {};
+    if (absence === null || !mayWorkWhile[absence] || isDiskHanging) return false;
+    return (
+      absence === 'awaited' || witnesses.length === 0 || witnesses.some(({ report }) => report?.hears.includes(slot))
+    );
+  });
+}
+
+function follows({ report }: NodeEvidence, leader: Pick<BelievedLeader, 'memberSlot' | 'ballot'>): boolean {
+  return report?.believedLeader === leader.memberSlot && report.leaderBallot === leader.ballot;
+}
+
+function slotOf({ memberSlot }: NodeEvidence): number {
+  return memberSlot;
+}

@@ -1,0 +1,115 @@
+/**
+ * Finds troubles that add up: each spell is too short to be reported, but together they fill a share of a window.
+ * Times are in units of the wait before an alert, which is 10 s unless an operator changes it.
+ */
+import { isOutage } from '../contract/common/conditions.ts';
+import { formatDuration, roughly } from '../contract/common/wording.ts';
+import { conditions } from './judge.ts';
+import type { Trouble } from './trouble.ts';
+
+const WINDOW_UNITS = 60;
+/** The spells must fill this share of the time since the first of them, and this many units. */
+const SHARE = 0.05;
+const LEAST_UNITS = 1.5;
+const FEWEST_SPELLS = 4;
+/** It has stopped recurring after twice the longest of its last pauses, or at most this long. */
+const LONGEST_PAUSE_UNITS = 24;
+/** What planned work causes must last this long, so that a restart is not reported. */
+const PLANNED_UNITS = 6;
+/** One look stands for no more than this. */
+export const LONGEST_LOOK_MS = 2000;
+
+export interface Recurrence<T extends Trouble> {
+  /** As last seen, with words that say how often. */
+  readonly trouble: T;
+  readonly beganMsAgo: number;
+  /** 0: it is there now. */
+  readonly seenMsAgo: number;
+}
+
+interface Spell {
+  readonly fromMs: number;
+  toMs: number;
+}
+
+/** How long a trouble must last to be reported by itself. */
+export function ripeAfterMs({ condition }: Pick<Trouble, 'condition'>, unitMs: number): number {
+  return unitMs * (conditions[condition].ifPlanned === 'expected' ? PLANNED_UNITS : 1);
+}
+
+export class Recurrences<T extends Trouble> {
+  readonly #kept = new Map<string, { readonly trouble: T; readonly spells: readonly Spell[] }>();
+  #lookedAtMs = -Infinity;
+
+  /** Call it once for each moment, in order. Returns the troubles that recur, also between their spells. */
+  take(troubles: readonly T[], nowMs: number, unitMs: number): Recurrence<T>[] {
+    const fromMs = Math.max(this.#lookedAtMs, nowMs - LONGEST_LOOK_MS);
+    for (const trouble of troubles.filter(addsUp)) {
+      const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
+        ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
+      );
+      const spell = (spells.at(-1)?.toMs === this.#lookedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
+      spell.toMs = nowMs;
+      // A spell that is reported by itself begins the count again.
+      const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > ripeAfterMs(trouble, unitMs) + LONGEST_LOOK_MS;
+      this.#kept.set(trouble.key, {
+        trouble,
+        spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
+      });
+    }
+    this.#lookedAtMs = nowMs;
+    return [...this.#kept].flatMap(([key, kept]) => {
+      const seenMsAgo = nowMs - (kept.spells.at(-1)?.toMs ?? -Infinity);
+      if (seenMsAgo > WINDOW_UNITS * unitMs) this.#kept.delete(key);
+      const spells = addingUp(kept.spells, unitMs);
+      if (spells.length === 0) return [];
+      const pauses = spells
+        .slice(-FEWEST_SPELLS)
+        .map(({ fromMs }, at, last) => fromMs - (last[at - 1]?.toMs ?? fromMs));
+      if (seenMsAgo > Math.min(2 * Math.max(...pauses), LONGEST_PAUSE_UNITS * unitMs)) return [];
+      const beganMsAgo = nowMs - (spells[0]?.fromMs ?? nowMs);
+      const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+      const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roughly(ms)));
+      return {
+        trouble: reworded(kept.trouble, `${spells.length} times, for ${total} of ${span}`),
+        beganMsAgo,
+        seenMsAgo,
+      };
+    });
+  }
+
+  /** For spells that were reported as one lasting trouble. */
+  forget({ key }: Trouble): void {
+    this.#kept.delete(key);
+  }
+
+  /** Takes back the spells without a quorum since then, in which it was only the observer that was cut off. */
+  retractOutages(sinceMs: number): void {
+    for (const [key, { trouble, spells }] of this.#kept)
+      if (trouble.condition === 'noQuorum' || trouble.condition === 'noLeader')
+        this.#kept.set(key, { trouble, spells: spells.filter(({ fromMs }) => fromMs < sinceMs) });
+  }
+}
+
+/** The longest run of the latest spells that adds up. Empty: none does. */
+function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
+  const endMs = spells.at(-1)?.toMs ?? 0;
+  let [totalMs, count] = [0, 0];
+  for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {
+    totalMs += toMs - fromMs;
+    if (totalMs >= Math.max(LEAST_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
+  }
+  return count < FEWEST_SPELLS ? [] : spells.slice(-count);
+}
+
+function addsUp(trouble: Trouble): boolean {
+  return isOutage(trouble) || trouble.kind === 'nodeDown';
+}
+
+function reworded<T extends Trouble>(trouble: T, howOften: string): T {
+  const past = {
+    title: `${trouble.past.title} again and again`,
+    text: `${trouble.past.text} That happened ${howOften}.`,
+  };
+  return { ...trouble, ...past, past };
+}

@@ -1,0 +1,79 @@
+/** A trouble is a finding as incidents and alerts keep it: with a key, a title, and words in both tenses. */
+import type { IncidentKind } from '../contract/common/conditions.ts';
+import type { Occurrence } from './condition.ts';
+import { type ConditionName, conditions, type Verdict } from './judge.ts';
+
+interface Affected {
+  /** null: it is about a host. */
+  readonly clusterId: string | null;
+  readonly hostId: string | null;
+}
+
+interface Words {
+  readonly title: string;
+  readonly text: string;
+}
+
+export interface Trouble extends Affected, Words {
+  /** Names its kind and its subject. */
+  readonly key: string;
+  readonly kind: IncidentKind;
+  readonly level: 'warn' | 'bad';
+  readonly condition: ConditionName;
+  /** Its words once it is over. */
+  readonly past: Words;
+  /** It has lasted at least this long when it is first seen. */
+  readonly hasLastedMs?: number;
+}
+
+export interface Subject extends Affected {
+  /** Tells it from the other subjects. */
+  readonly id: string;
+  readonly name: string;
+}
+
+/** A subject has one trouble of a kind at a time. Its worst finding names it. */
+export function troublesOf({ findings, situation: { cluster } }: Pick<Verdict, 'findings' | 'situation'>): Trouble[] {
+  const { clusterId, name } = cluster;
+  const troubles = new Map<string, Trouble>();
+  for (const finding of findings) {
+    const { node, condition, part } = finding;
+    if (conditions[condition].incident === undefined) continue;
+    const subject = node
+      ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
+      : { id: clusterId, name, hostId: null };
+    const trouble = troubleOf(condition, { ...subject, clusterId }, finding);
+    const worse = troubles.get(trouble.key);
+    troubles.set(trouble.key, worse ? withTextOf(worse, trouble) : trouble);
+  }
+  return [...troubles.values()];
+}
+
+export function troubleOf(condition: ConditionName, { id, name, ...place }: Subject, found: Occurrence): Trouble {
+  const { text, part, hasLastedMs } = found;
+  const { kind, level } = incidentOf(condition);
+  const titleOf = (says: string) => `${name} ${says}${part ? `: ${part}` : ''}`;
+  const [present, past] = conditions[condition].says;
+  return {
+    key: `${kind}/${id}${part ? `/${part}` : ''}`,
+    kind,
+    level,
+    ...place,
+    condition,
+    title: titleOf(present),
+    text: text[0],
+    past: { title: titleOf(past), text: text[1] },
+    ...(hasLastedMs !== undefined && { hasLastedMs }),
+  };
+}
+
+/** Throws for a condition that opens no incident. */
+export function incidentOf(condition: ConditionName): Pick<Trouble, 'kind' | 'level'> {
+  const { incident } = conditions[condition];
+  if (incident === undefined) throw new Error(`${condition} opens no incident`);
+  return { kind: incident[0], level: incident[1] };
+}
+
+function withTextOf(worse: Trouble, { text, past }: Trouble): Trouble {
+  return { ...worse, text: `${worse.text} ${text}`, past: { ...worse.past, text: `${worse.past.text} ${past.text}` } };
+}
