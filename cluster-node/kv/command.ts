@@ -25,7 +25,15 @@ import {
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
-import { decodeLeaseEnds, decodeRenewals, encodeLeaseEnds, encodeRenewals, type LeaseEnd } from './lease-request.ts';
+import {
+  decodeLeaseEnds,
+  decodeRenewals,
+  encodeLeaseEnds,
+  encodeRenewals,
+  grantorIn,
+  type LeaseEnd,
+  withGrantor,
+} from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 import type { StoredStamp } from './stamps.ts';
 
@@ -43,7 +51,8 @@ type Change =
   | { readonly kind: 'deleteRange'; readonly request: DeleteRangeRequest }
   | { readonly kind: 'txn'; readonly request: TxnRequest }
   | { readonly kind: 'compact'; readonly request: CompactionRequest }
-  | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest }
+  /** `grantor` is logged only if the command has no stamp, which would name the same author. */
+  | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest; readonly grantor?: AuthorText }
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
   /** Ids of leases whose full time starts again now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
@@ -112,7 +121,7 @@ export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Ar
     case 'compact':
       return encodeMessage(CompactionRequest, operation.request, head);
     case 'leaseGrant':
-      return encodeMessage(LeaseGrantRequest, operation.request, head);
+      return encodeMessage(LeaseGrantRequest, operation.request, stamp ? head : withGrantor(head, operation.grantor));
     case 'leaseRevoke':
       return encodeMessage(LeaseRevokeRequest, operation.request, head);
     case 'leaseRenew':
@@ -231,7 +240,7 @@ function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, s
       case 'compact':
         return { kind, request: CompactionRequest.decode(body) };
       case 'leaseGrant':
-        return { kind, request: LeaseGrantRequest.decode(body) };
+        return { kind, request: LeaseGrantRequest.decode(body), ...grantorIn(body) };
       case 'leaseRevoke':
         return { kind, request: LeaseRevokeRequest.decode(body) };
       case 'leaseRenew':

@@ -13,6 +13,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../shared/contract/etcd/rpc.ts';
+import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { AdminState } from './admin/admin-state.ts';
 import type { Operation } from './command.ts';
@@ -74,7 +75,7 @@ export function execute(operation: Operation, entry: Entry): OperationResult | S
     case 'compact':
       return compact(store, operation.request);
     case 'leaseGrant':
-      return grantLease(entry, operation.request);
+      return grantLease(entry, operation.request, stamp?.author ?? operation.grantor);
     case 'leaseRevoke':
       return revokeLease(store, operation.request);
     case 'leaseRenew': {
@@ -107,11 +108,15 @@ function* runTransaction(store: Store, request: TxnRequest): Steps<OperationResu
   return 'error' in response ? { kind: 'error', error: response.error } : { kind: 'txn', response };
 }
 
-function grantLease({ store, slot }: Entry, { ID: id, TTL: ttl }: LeaseGrantRequest): OperationResult {
+function grantLease(
+  { store, slot }: Entry,
+  { ID: id, TTL: ttl }: LeaseGrantRequest,
+  grantor?: AuthorText,
+): OperationResult {
   const { leases } = store;
   if (id === 0n) return { kind: 'error', error: etcdErrors.leaseNotFound };
   if (leases.get(id) !== undefined) return { kind: 'error', error: etcdErrors.leaseExists };
-  leases.grant({ id, ttl: Number(ttl), renewedAt: slot });
+  leases.grant({ id, ttl: Number(ttl), renewedAt: slot }, grantor);
   const header = revisionHeader(store.revision);
   return { kind: 'leaseGrant', response: { header, ID: id, TTL: ttl, error: '' } };
 }

@@ -1,7 +1,9 @@
 /**
  * Log entries for which etcd has no message: lease renewals (eight bytes each) and lease expiries (sixteen bytes each).
- * Numbers are big-endian.
+ * Numbers are big-endian. Also the grantor of a lease, for which etcd's message has no field.
  */
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
+import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 
 /**
@@ -14,6 +16,17 @@ export interface LeaseEnd {
 
 const ID_BYTES = 8;
 const END_BYTES = 16;
+/** Protobuf field 15, length-delimited. It comes before etcd's fields, and earlier releases skip it. */
+const GRANTOR_TAG = (15 << 3) | 2;
+
+export function withGrantor(head: Uint8Array, grantor: AuthorText | undefined): Uint8Array {
+  if (grantor === undefined) return head;
+  return Buffer.concat([head, new BinaryWriter().uint32(GRANTOR_TAG).string(grantor).finish()]);
+}
+
+export function grantorIn(request: Uint8Array): { grantor?: AuthorText } {
+  return request[0] === GRANTOR_TAG ? { grantor: new BinaryReader(request.subarray(1)).string() } : {};
+}
 
 export function encodeRenewals(ids: readonly bigint[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(ids.length * ID_BYTES);

@@ -3,6 +3,7 @@
  * no time in here. The nodes' clocks decide when a lease has expired (runtime/clients/lease-clock.ts), and that counts
  * only if the log has not renewed the lease since the slot that the clock counted from.
  */
+import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
 import { mixed } from './running-checksum.ts';
@@ -23,7 +24,19 @@ export interface Lease {
   readonly renewedAt: Slot;
 }
 
+/** The leases that one client has granted. */
+export interface Grantor {
+  /** null: this node does not know who granted them. */
+  readonly author: AuthorText | null;
+  count: number;
+  /** Their share of `Leases.heldBytes`. */
+  bytes: number;
+}
+
 export interface HeldLease extends Lease {
+  /** The grantor and the slot of the grant (0: unknown) are in no snapshot or checksum, and no entry depends on them. */
+  grantor: Grantor;
+  grantedAt: Slot;
   renewedAt: Slot;
   reckoning: Reckoning | null;
   readonly keys: Set<KeyText>;
@@ -38,6 +51,7 @@ export class Leases {
   /** It covers the leases that exist. Read-only outside this class. */
   checksum = 0;
   readonly #leases = new Map<bigint, HeldLease>();
+  readonly #grantors = new Map<AuthorText | null, Grantor>();
   #keyBytes = 0;
 
   get size(): number {
@@ -46,6 +60,11 @@ export class Leases {
   /** Approximate heap size of all leases. */
   get heldBytes(): number {
     return this.#leases.size * LEASE_BYTES + this.#keyBytes;
+  }
+
+  /** The clients that have leases. The totals are updated with every change, so reading them visits no lease. */
+  get grantors(): ReadonlyMap<AuthorText | null, Readonly<Grantor>> {
+    return this.#grantors;
   }
 
   get(id: bigint): Readonly<HeldLease> | undefined {
@@ -63,9 +82,24 @@ export class Leases {
   }
 
   /** No lease with this id may exist. */
-  grant({ id, ttl, renewedAt }: Lease): void {
-    this.#leases.set(id, { id, ttl, renewedAt, reckoning: null, keys: new Set(), keyBytes: 0 });
+  grant({ id, ttl, renewedAt }: Lease, author: AuthorText | null = null): void {
+    const grantor = this.#charge(author, LEASE_BYTES);
+    const grantedAt = author === null ? 0 : renewedAt;
+    this.#leases.set(id, { id, ttl, renewedAt, grantor, grantedAt, reckoning: null, keys: new Set(), keyBytes: 0 });
     this.checksum ^= checksumOf(id, ttl);
+  }
+
+  /**
+   * Sets the grantor of a lease that came from a snapshot. Clients may reuse an id, so the record counts only if the
+   * lease that it describes existed when this one was last renewed.
+   */
+  attribute(id: bigint, record: { author: AuthorText; grantedAt: Slot; existedAt: Slot }): void {
+    const lease = this.#leases.get(id);
+    if (lease?.grantor.author !== null) return;
+    if (lease.renewedAt < record.grantedAt || lease.renewedAt > record.existedAt) return;
+    this.#discharge(lease);
+    lease.grantor = this.#charge(record.author, bytesOf(lease));
+    lease.grantedAt = record.grantedAt;
   }
 
   /** Returns its time to live in seconds; null: there is no such lease. */
@@ -81,6 +115,7 @@ export class Leases {
     const lease = this.#leases.get(id);
     if (lease === undefined) return [];
     this.#leases.delete(id);
+    this.#discharge(lease);
     this.checksum ^= checksumOf(id, lease.ttl);
     this.#keyBytes -= lease.keys.size * KEY_OVERHEAD_BYTES + lease.keyBytes;
     return lease.keys;
@@ -97,6 +132,7 @@ export class Leases {
     if (lease.keys.has(key)) return;
     lease.keys.add(key);
     lease.keyBytes += key.length;
+    lease.grantor.bytes += KEY_OVERHEAD_BYTES + key.length;
     this.#keyBytes += KEY_OVERHEAD_BYTES + key.length;
   }
 
@@ -104,8 +140,25 @@ export class Leases {
     const lease = this.#leases.get(id);
     if (lease === undefined || !lease.keys.delete(key)) return;
     lease.keyBytes -= key.length;
+    lease.grantor.bytes -= KEY_OVERHEAD_BYTES + key.length;
     this.#keyBytes -= KEY_OVERHEAD_BYTES + key.length;
   }
+
+  #charge(author: AuthorText | null, bytes: number): Grantor {
+    const grantor = this.#grantors.get(author) ?? { author, count: 0, bytes: 0 };
+    if (grantor.count++ === 0) this.#grantors.set(author, grantor);
+    grantor.bytes += bytes;
+    return grantor;
+  }
+
+  #discharge(lease: HeldLease): void {
+    lease.grantor.bytes -= bytesOf(lease);
+    if (--lease.grantor.count === 0) this.#grantors.delete(lease.grantor.author);
+  }
+}
+
+function bytesOf({ keys, keyBytes }: HeldLease): number {
+  return LEASE_BYTES + keys.size * KEY_OVERHEAD_BYTES + keyBytes;
 }
 
 function checksumOf(id: bigint, ttl: number): number {

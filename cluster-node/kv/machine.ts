@@ -110,7 +110,7 @@ export class KeyValueMachine {
   get keys(): Pick<Store, 'forEachFrom' | 'countSome' | 'latest' | 'versions' | 'revision' | 'compactedUpTo'> {
     return this.#store;
   }
-  get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size'> {
+  get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {
     return this.#store.leases;
   }
   get stamps(): Pick<Stamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {

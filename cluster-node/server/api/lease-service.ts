@@ -36,7 +36,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   const grant = async ({ ID, TTL }: pb.LeaseGrantRequest, call: Call): Promise<pb.LeaseGrantResponse> => {
     const shortest = BigInt(port.minLeaseSeconds);
     const request = { ID: ID === 0n ? randomId() : ID, TTL: TTL < shortest ? shortest : TTL };
-    const result = await change({ kind: 'leaseGrant', request }, call);
+    const result = await change({ kind: 'leaseGrant', request, grantor: call.caller.author() }, call);
     if (result.kind !== 'leaseGrant') throw new Error(`a grant was answered with the result of a ${result.kind}`);
     noteLeaseClient(port, request.ID, call.counted.who.client);
     return headers.complete(result.response);
