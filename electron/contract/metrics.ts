@@ -74,6 +74,10 @@ export const metrics = {
     clientSendBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes of answers and of events for watchers.' },
     connections: { unit: 'count', help: 'Open connections at the client port.' },
     watchers: { unit: 'count', help: 'Watchers of keys.' },
+    databaseBytes: { unit: 'bytes', help: 'Size of the database in memory: keys, their history and leases.' },
+    quotaUsedRatio: { unit: 'ratio', help: 'Used share of the quota. Above 1, puts are refused.' },
+    keys: { unit: 'count', help: 'Keys in the database.' },
+    leases: { unit: 'count', help: 'Leases that have not expired.' },
   },
   cluster: {
     writesPerSecond: { unit: 'perSecond', help: 'Writes acknowledged by all nodes.' },

@@ -44,6 +44,10 @@ const look = () => ({
   inMaintenance: 0,
   generation: 1,
   caughtUpAtUnixMs: Date.now(),
+  storeBytes: 123_456_789,
+  quotaBytes: 2 ** 31,
+  keys: 123_456,
+  leases: 1234,
   isMemoryShort: false,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },
 });

@@ -32,6 +32,10 @@ export interface SamplerParts {
     readonly pendingRequests: number;
     readonly watchers: number;
     readonly dataBytes: number;
+    readonly storeBytes: number;
+    readonly quotaBytes: number | null;
+    readonly keys: number;
+    readonly leases: number;
     readonly inMaintenance: number;
     readonly generation: number;
     readonly caughtUpAtUnixMs: number | null;

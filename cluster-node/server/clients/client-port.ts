@@ -144,6 +144,10 @@ export class ClientPort implements NodePort {
       watchers: this.watches.size,
       generation: this.generation,
       caughtUpAtUnixMs: this.#caughtUp.take(),
+      storeBytes: this.machine.held.totalBytes,
+      quotaBytes: this.#parts.memory.quotaBytes,
+      keys: this.machine.keyCount,
+      leases: this.machine.leases.size,
     };
   }
 

@@ -140,6 +140,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     alarms: activeAlarms.map(({ text }) => text),
     revision: machine.revision,
     keys: machine.keyCount,
+    leases: machine.leases.size,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
     slowSyncMs: meters.recentSyncs.slowMs,
     log: {

@@ -111,6 +111,11 @@ export const nodeFigures = {
   lockout: 'last',
   writesTimeOutForMs: 'last',
   wroteMsAgo: 'last',
+  /** Size of the database, which counts against `quotaBytes`. */
+  storeBytes: 'max',
+  quotaBytes: 'last',
+  keys: 'max',
+  leases: 'max',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -95,6 +95,8 @@ const nodeClaimsSchema = z.object({
   /** Revision of the key-value machine. */
   revision: z.number().int().min(0),
   keys: z.number().int().min(0),
+  /** Missing for nodes of earlier releases. */
+  leases: z.number().int().min(0).optional(),
   /** Time from request to answer, for writes received by this node. */
   commitLatency: latencySchema,
   /** Duration of a group commit: one synchronous write. */

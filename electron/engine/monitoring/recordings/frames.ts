@@ -101,6 +101,8 @@ const SAME_IN_HISTORY = [
   'callP99Ms',
   'connections',
   'watchers',
+  'keys',
+  'leases',
 ] as const;
 
 function nodeFigures(sample: RecordedSample) {
@@ -108,6 +110,8 @@ function nodeFigures(sample: RecordedSample) {
   return {
     ...Object.fromEntries(SAME_IN_HISTORY.map((name) => [name, sample[name]])),
     ...clientRates(sample),
+    databaseBytes: sample.storeBytes,
+    quotaUsedRatio: sample.storeBytes !== null && sample.quotaBytes ? sample.storeBytes / sample.quotaBytes : null,
     writesPerSecond: writesPerSecond(sample),
     // A sample has a hundred ticks, so the longest delay is the 99th percentile.
     eventLoopLagMs: sample.longestPauseMs,

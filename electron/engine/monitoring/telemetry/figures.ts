@@ -140,6 +140,10 @@ function nodeFigures(sample: NodeSample) {
     callP99Ms: sample.callLatency?.p99Ms,
     connections: sample.clients?.connections,
     watchers: sample.clients?.watchers,
+    databaseBytes: sample.store?.bytes,
+    quotaUsedRatio: sample.store?.quotaBytes ? sample.store.bytes / sample.store.quotaBytes : null,
+    keys: sample.keys,
+    leases: sample.leases,
     slowestPeerMs: roundTrips.length === 0 ? null : Math.max(...roundTrips),
   };
 }

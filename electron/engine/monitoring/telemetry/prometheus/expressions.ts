@@ -55,6 +55,10 @@ const ofNode: Readonly<Record<string, Make>> = {
   clientSendBytesPerSecond: perSecond('etcd_network_client_grpc_sent_bytes_total'),
   connections: newest('synod_client_connections'),
   watchers: newest('etcd_debugging_mvcc_watcher_total'),
+  databaseBytes: newest('(etcd_mvcc_db_total_size_in_bytes and synod_data_folder_bytes)'),
+  quotaUsedRatio: newest('(etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes)'),
+  keys: newest('etcd_debugging_mvcc_keys_total'),
+  leases: newest('synod_leases'),
 };
 
 type MakeOfHost = (selected: { labels: string; window: string }) => string;
