@@ -197,6 +197,8 @@ const drillFiguresSchema = z.object({
   errorKinds: z.array(z.object({ text: z.string(), count: z.number().int() })),
   /** Longest time without an acknowledged write. */
   writeGapMs: z.number(),
+  /** The longest times without an acknowledged write, the longest first. Missing in reports of earlier releases. */
+  writeGaps: z.array(z.object({ fromMs: z.number(), toMs: z.number() })).optional(),
   p50Ms: z.number().nullable(),
   p99Ms: z.number().nullable(),
   leaderChanges: z.number().int(),

@@ -19,6 +19,10 @@ it('tells the longest time without a write, the one that goes on included', () =
     writes: 2,
     errors: 1,
     writeGapMs: 1600,
+    writeGaps: [
+      { fromMs: 900, toMs: 2500 },
+      { fromMs: 100, toMs: 900 },
+    ],
     p50Ms: 40,
     p99Ms: 1500,
     errorKinds: [{ text: 'timeout: no answer', count: 1 }],

@@ -5,11 +5,18 @@ import { RECENT_CALLS, type Vitals } from '../file/aborts.ts';
 
 const ERROR_KINDS = 10;
 const MAX_ERROR_TEXTS = 100;
+const MAX_GAPS = 20;
 
 interface Second {
   writes: number;
   errors: number;
   slowestMs: number | null;
+}
+
+/** A time without a write. `atMs` is its beginning. */
+interface Gap {
+  readonly atMs: number;
+  readonly ms: number;
 }
 
 export class ProbeLog {
@@ -27,7 +34,8 @@ export class ProbeLog {
   #writes = 0;
   #lastWriteCalledMs = Number.NEGATIVE_INFINITY;
   #lastWriteMs: number;
-  #longestGapMs = 0;
+  /** The longest first. */
+  #gaps: readonly Gap[] = [];
 
   /**
    * `clock`: monotonic milliseconds. `dueEveryMs`: the pace of each client, if clients wait for their answers. They make hardly
@@ -61,7 +69,7 @@ export class ProbeLog {
 
   /** The longest time without a write so far, the present one included. */
   get longestGapMs(): number {
-    return Math.max(this.#longestGapMs, this.gapMs);
+    return Math.max(this.#gaps[0]?.ms ?? 0, this.gapMs);
   }
 
   answered({ calledAt, returnedAt, isWrite }: { calledAt: number; returnedAt: number; isWrite: boolean }): void {
@@ -84,7 +92,7 @@ export class ProbeLog {
     this.#second(returnedAt).writes += 1;
     this.#writes += 1;
     // Before the first write, the clients connect. That time is not the cluster's.
-    if (this.#writes > 1) this.#longestGapMs = Math.max(this.#longestGapMs, returnedAt - this.#lastWriteMs);
+    if (this.#writes > 1) this.#gaps = this.#gapsUpTo(returnedAt);
     this.#lastWriteMs = returnedAt;
   }
 
@@ -103,7 +111,7 @@ export class ProbeLog {
 
   /** Marks the end of the load. Time after this does not count as a write gap. */
   end(): void {
-    this.#longestGapMs = this.longestGapMs;
+    this.#gaps = this.#gapsUpTo(this.#clock());
     this.#lastWriteMs = Number.POSITIVE_INFINITY;
   }
 
@@ -123,6 +131,10 @@ export class ProbeLog {
         .slice(0, ERROR_KINDS)
         .map(([text, count]) => ({ text, count })),
       writeGapMs: Math.round(this.longestGapMs),
+      writeGaps: this.#gapsUpTo(this.#clock()).map(({ atMs, ms }) => {
+        const fromMs = Math.round(atMs - this.startedAtMs);
+        return { fromMs, toMs: fromMs + Math.round(ms) };
+      }),
       p50Ms: at(0.5),
       p99Ms: at(0.99),
       lostWrites: null,
@@ -131,6 +143,13 @@ export class ProbeLog {
       counterexample: [],
       seconds: this.#seconds.map((one, second) => ({ second, ...one, slowestMs: rounded(one.slowestMs) })),
     };
+  }
+
+  /** The longest gaps, if the time since the last write ends at `endMs`. */
+  #gapsUpTo(endMs: number): readonly Gap[] {
+    const ms = endMs - this.#lastWriteMs;
+    if (ms <= (this.#gaps[MAX_GAPS - 1]?.ms ?? 0)) return this.#gaps;
+    return [...this.#gaps, { atMs: this.#lastWriteMs, ms }].sort((a, b) => b.ms - a.ms).slice(0, MAX_GAPS);
   }
 
   /** How long a call has waited, and each that fell due behind it. */

@@ -1,4 +1,5 @@
 /** Charts of a drill over time, with its faults shaded. */
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillFigures, DrillOutcome, DrillPicture } from '../../../contract/drills.ts';
 import { caption, element, picture, WIDTH } from './markup.ts';
 
@@ -12,11 +13,32 @@ const MAX_LANES = 12;
 const MAX_TITLE = 80;
 const TICK_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300];
 const MAX_TICKS = 12;
+/** A gap is marked if it is this many times the mean time between writes in the busiest second, and not far shorter than the longest gap. */
+const MARKED_GAP = { paces: 5, shareOfLongest: 0.2, ms: 50 };
 
 type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;
 
 export function writesChart(run: Charted, title = 'Acknowledged writes per second'): DrillPicture {
-  return barChart(run, title, 'writes');
+  const { seconds, writeGaps = [] } = run.figures;
+  const values = seconds.map(({ writes }) => writes);
+  const [longest] = writeGaps;
+  if (longest === undefined) return drawBars(run, title, { values });
+  const x = scaleOf(run);
+  const longestMs = longest.toMs - longest.fromMs;
+  const paceMs = 1000 / Math.max(1, ...values);
+  const markedMs = Math.max(MARKED_GAP.ms, MARKED_GAP.paces * paceMs, MARKED_GAP.shareOfLongest * longestMs);
+  const marks = writeGaps
+    .filter((gap) => gap === longest || gap.toMs - gap.fromMs >= markedMs)
+    .flatMap(({ fromMs, toMs }) => {
+      const place = { x: x(fromMs), width: Math.max(2, x(toMs) - x(fromMs)) };
+      return [
+        element('rect', { ...place, class: 'gap', y: TOP, height: BOTTOM - TOP }),
+        element('rect', { ...place, class: 'bad', y: BOTTOM - 4, height: 8 }),
+      ];
+    });
+  const place = { left: x(longest.fromMs), right: x(longest.toMs), y: BOTTOM + AXIS_HEIGHT + 12 };
+  const footnote = caption(`longest time without a write: ${formatDuration(longestMs)}`, place);
+  return drawBars(run, title, { values, marks, footnote });
 }
 
 export function chartsOf(run: Charted): DrillPicture[] {
@@ -59,9 +81,11 @@ interface Bars {
   readonly isBad?: boolean;
   /** Shapes in front of the bars. */
   readonly marks?: readonly string[];
+  /** A line of text below the time axis. */
+  readonly footnote?: string;
 }
 
-function drawBars(run: Charted, title: string, { values, isBad, marks = [] }: Bars): DrillPicture {
+function drawBars(run: Charted, title: string, { values, isBad, marks = [], footnote = '' }: Bars): DrillPicture {
   const most = Math.ceil(Math.max(1, ...values));
   const x = scaleOf(run);
   const slot = x(1000) - x(0);
@@ -78,11 +102,12 @@ function drawBars(run: Charted, title: string, { values, isBad, marks = [] }: Ba
     ];
   });
   const label = (value: number, y: number) => element('text', { x: LEFT - 8, y, 'text-anchor': 'end' }, String(value));
-  return picture(title, BOTTOM + AXIS_HEIGHT, [
+  return picture(title, BOTTOM + AXIS_HEIGHT * (footnote ? 2 : 1), [
     ...timeAxis(run, BOTTOM),
     ...shades,
     ...bars,
     ...marks,
+    footnote,
     label(most, TOP + 6),
     label(0, BOTTOM),
   ]);

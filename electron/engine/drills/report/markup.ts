@@ -7,7 +7,7 @@ export const COLOURS = `:root { color-scheme: light dark; --text: #16202c; --sof
 @media (prefers-color-scheme: dark) { :root { --text: #e6ebf1; --soft: #9aa7b6; --line: #313b47; --back: #13171d; --data: #63b3ed; --fault: #ff922b; --bad: #ff8a7a; --good: #5cd394 } }`;
 
 const SHAPES = `text { fill: var(--soft); font: 12px system-ui, sans-serif } text.strong { fill: var(--text) } line { stroke: var(--line) }
-rect { fill: var(--data) } rect.bad { fill: var(--bad) } rect.unknown { fill: var(--soft) } rect.fault { fill: var(--fault) } rect.shade { fill: var(--fault); opacity: .16 }`;
+rect { fill: var(--data) } rect.bad { fill: var(--bad) } rect.gap { fill: var(--back) } rect.unknown { fill: var(--soft) } rect.fault { fill: var(--fault) } rect.shade { fill: var(--fault); opacity: .16 }`;
 
 /** Escapes text for HTML and SVG. XML forbids control characters and a few others. */
 export function safe(text: string): string {

@@ -55,6 +55,18 @@ it('shades the seconds in which a fault was held', () => {
   expect([Number(x), Number(x) + Number(width)]).toEqual([placeOf('1 s'), placeOf('3 s')]);
 });
 
+it('draws a gap that is shorter than a bar at its place and to scale', () => {
+  const writeGaps = [
+    { fromMs: 1000, toMs: 1398 },
+    { fromMs: 0, toMs: 110 },
+  ];
+  const { pictures } = reportPage({ ...report, figures: { ...figures, writeGaps } });
+  const chart = pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
+  // A second is 223 wide, and the axis begins at 48.
+  expect(chart.match(/<rect [^>]*class="gap"/g)).toEqual(['<rect x="271" width="88.8" class="gap"']);
+  expect(chart).toContain('longest time without a write: 398 ms');
+});
+
 it('sets the prediction and the last run beside the figures', () => {
   const prediction = { ...report, figures: { ...figures, writeGapMs: 350 }, limits: ['Not simulated: x.'] };
   const previous = { ...report, figures: { ...figures, writeGapMs: 2000 }, isSameFile: false };
