@@ -69,3 +69,20 @@ test('memory counts as it is, and a small use is nobody’s fault', async () => 
   ]);
   expect(await busiest('cpu', (share) => process(2, 'java', 0.125 * share))).toEqual([]);
 });
+
+test.for([
+  ['a log that syncs small writes into large folios', { calls: 15, passed: 0.003, devices: 100 }, []],
+  ['a copy', { calls: 15, passed: 15, devices: 100 }, [15]],
+  ['a mapped file', { calls: 1, passed: 0, devices: 100 }, [15]],
+  ['more than the devices took', { calls: 15, passed: 15, devices: 6 }, [6]],
+] as const)('15 MiB per second of dirty pages: %s', async ([, { calls, passed, devices }, mebibytes]) => {
+  const found = await busiest('disk', (share) => {
+    const total = (perSecond: number) => Math.round(perSecond * share * SECONDS);
+    return {
+      ...process(2, 'writer', 0),
+      'proc/2/io': `wchar: ${total(passed * MIB)}\nsyscw: ${total(calls)}\nwrite_bytes: ${total(15 * MIB)}\n`,
+      'proc/vmstat': `pgpgout ${total(devices * 1024)}\n`,
+    };
+  });
+  expect(found.map(({ amount }) => Math.round(amount / MIB))).toEqual(mebibytes);
+});

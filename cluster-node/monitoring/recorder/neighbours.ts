@@ -18,11 +18,15 @@ const MOST_NAMED = 3;
 const DEEPEST_UNIT = 4;
 /** USER_HZ is 100 on every platform. */
 const TICKS_PER_SECOND = 100;
+const BLOCK_BYTES = 4096;
+const MAX_FOLIO_BYTES = 2 * MIB;
 
 interface Meter {
   readonly file: string;
   /** Seconds of CPU, or bytes. NaN: the file does not say. */
   readonly read: (text: string) => number;
+  /** The most that can have been used between two texts of the file. */
+  readonly limit?: (before: string, after: string) => number;
 }
 
 const figure = (pattern: RegExp, unit: number) => (text: string) => Number(pattern.exec(text)?.[1]) * unit;
@@ -36,6 +40,23 @@ const cpuTicks = (stat: string) =>
       .slice(11, 13),
   );
 
+/**
+ * `write_bytes` counts a whole folio of the page cache each time that one becomes dirty, but only the changed blocks
+ * reach the device. So a log that syncs 200 bytes at a time seems to write a megabyte each time.
+ */
+function bytesOfWriteCalls(before: string, after: string): number {
+  const growthOf = (pattern: RegExp) => figure(pattern, 1)(after) - figure(pattern, 1)(before);
+  const [calls, bytes] = [growthOf(/^syscw: (\d+)/m), growthOf(/^wchar: (\d+)/m)];
+  // Mapped files and asynchronous I/O need no write calls.
+  const isOfCalls = growthOf(/^write_bytes: (\d+)/m) <= bytes + calls * MAX_FOLIO_BYTES;
+  return isOfCalls ? bytes + calls * BLOCK_BYTES : Number.POSITIVE_INFINITY;
+}
+
+/** Bytes that all block devices were given since the boot. NaN: unknown. */
+async function bytesToDevices({ root }: Host): Promise<number> {
+  return figure(/^pgpgout (\d+)/m, 1024)(await kernelText(join(root, 'proc/vmstat')));
+}
+
 /** `atLeast`: a smaller amount does not explain a shortage. */
 const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { readonly atLeast: number }>> = {
   cpu: {
@@ -44,7 +65,7 @@ const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { rea
     atLeast: 0.25,
   },
   disk: {
-    process: { file: 'io', read: figure(/^write_bytes: (\d+)/m, 1) },
+    process: { file: 'io', read: figure(/^write_bytes: (\d+)/m, 1), limit: bytesOfWriteCalls },
     unit: { file: 'io.stat', read: (text) => sum(text.match(/(?<=wbytes=)\d+/g) ?? []) },
     atLeast: 5 * MIB,
   },
@@ -58,6 +79,11 @@ const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { rea
 /** The others that use enough to explain a shortage. */
 export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
   return (await busiestPrograms(resource, host)).filter(({ amount }) => amount >= meters[resource].atLeast);
+}
+
+interface Source {
+  readonly kind: Neighbour['kind'];
+  readonly folder: string;
 }
 
 interface Host {
@@ -79,21 +105,7 @@ const THIS_HOST: Host = { root: '/', ownPid: process.pid, wait: waitASecond };
 /** The busiest first, without this process. Processes of one name and unit count as one. Never throws. */
 export async function busiestPrograms(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
   const sources = [...(await processesOf(host)), ...(await unitsOf(host))];
-  const readAll = () =>
-    inBatches(sources, async ({ kind, folder }) => {
-      const { file, read } = meters[resource][kind];
-      const text = await kernelText(join(folder, file));
-      return text === '' ? Number.NaN : read(text);
-    });
-  let amounts = await readAll();
-  if (resource !== 'memory') {
-    const before = amounts;
-    const waitedMs = await host.wait();
-    const beganMs = performance.now();
-    const after = await readAll();
-    const seconds = (waitedMs + performance.now() - beganMs) / 1000;
-    amounts = after.map((amount, at) => (amount - (before[at] ?? amount)) / seconds);
-  }
+  const amounts = await amountsOf(resource, sources, host);
   const used = sources
     .map((source, at) => ({ ...source, amount: amounts[at] ?? 0 }))
     .filter(({ amount }) => amount > 0);
@@ -105,6 +117,27 @@ export async function busiestPrograms(resource: Resource, host = THIS_HOST): Pro
     return { resource, kind, name: await programName(folder), amount, ...(unit && { unit }) };
   });
   return largest(named.filter(({ name }) => name !== ''));
+}
+
+/** The memory that each source holds, or what it uses per second. NaN: unknown. */
+async function amountsOf(resource: Resource, sources: readonly Source[], host: Host): Promise<number[]> {
+  const readAll = () => inBatches(sources, ({ kind, folder }) => kernelText(join(folder, meters[resource][kind].file)));
+  const valueIn = (text: string, { kind }: Source) => (text === '' ? Number.NaN : meters[resource][kind].read(text));
+  const before = await readAll();
+  if (resource === 'memory') return sources.map((source, at) => valueIn(before[at] ?? '', source));
+  const writtenBefore = await bytesToDevices(host);
+  const waitedMs = await host.wait();
+  const beganMs = performance.now();
+  const after = await readAll();
+  const seconds = (waitedMs + performance.now() - beganMs) / 1000;
+  // A unit counts a write at each layer of devices, and a process inherits the counts of a child that has ended.
+  const written = (await bytesToDevices(host)) - writtenBefore;
+  const hostLimit = resource === 'disk' && written >= 0 ? written : Number.POSITIVE_INFINITY;
+  return sources.map((source, at) => {
+    const [first = '', second = ''] = [before[at], after[at]];
+    const limit = meters[resource][source.kind].limit?.(first, second) ?? hostLimit;
+    return Math.min(valueIn(second, source) - valueIn(first, source), limit, hostLimit) / seconds;
+  });
 }
 
 /** Node and some others give their first thread a name that says nothing. */
