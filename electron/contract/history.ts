@@ -99,11 +99,11 @@ export type HistoryCatalogue = z.infer<typeof historyCatalogueSchema>;
 export const historyCalls = {
   /** Everything that has a history, and its metrics. */
   catalogue: call.output(historyCatalogueSchema),
-  /** Any period of the last 14 days, in the finest resolution that is still stored. */
+  /** Any period of the last `KEPT_DAYS`, in the finest resolution that is still stored. */
   query: call.input(historyQuestionSchema).output(historyBatchSchema),
-  /** The cluster's faults in a period, oldest first. They are kept for 14 days after their end. */
+  /** The cluster's faults in a period, oldest first. They are kept for 31 days after their end. */
   faults: call.input(faultPeriodsQuestionSchema).output(z.array(faultPeriodSchema)),
-  /** The cluster's changes of the last 14 days, such as restores, replacements, upgrades and reboots. */
+  /** The cluster's latest changes, such as restores, replacements, upgrades and reboots. */
   marks: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(markSchema)),
   /** Like `clusters.series`, but for any series. */
   live: call

@@ -11,6 +11,8 @@ export interface Metric {
   readonly exact?: true;
   /** An id: a longer interval is summarised by its last value, not by minimum and maximum. */
   readonly names?: true;
+  /** With `names`: the minimum is kept too, so that a short outage is still shown in a long interval. */
+  readonly keepsLowest?: true;
 }
 
 /** A series belongs to a host ("h-…"), to one of its disks ("h-…:/srv/data"), to a node ("n-…") or to a cluster ("c-…"). */
@@ -86,7 +88,13 @@ export const metrics = {
     callsPerSecond: { unit: 'perSecond', help: 'Requests of clients to all nodes, with any outcome.' },
     failedCallsPerSecond: { unit: 'perSecond', help: 'Requests to all nodes that were refused, timed out or failed.' },
     refusedHandshakesPerSecond: { unit: 'perSecond', help: 'Connections of clients that any node refused.' },
-    clientService: { unit: 'id', help: 'Clients are served (2), partly (1) or not (0).', exact: true, names: true },
+    clientService: {
+      unit: 'id',
+      help: 'Clients are served (2), partly (1) or not (0).',
+      exact: true,
+      names: true,
+      keepsLowest: true,
+    },
   },
 } as const satisfies Record<string, Record<string, Metric>>;
 

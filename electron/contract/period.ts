@@ -4,8 +4,8 @@ export interface Period {
   readonly toUnixMs: number;
 }
 
-/** The history keeps this much. */
-export const KEPT_DAYS = 14;
+/** The history keeps 13 months. */
+export const KEPT_DAYS = 400;
 const KEPT_MS = KEPT_DAYS * 24 * 3_600_000;
 /** Clocks differ, and time passes between asking and answering. */
 const DOUBT_MS = 10_000;

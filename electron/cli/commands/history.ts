@@ -7,7 +7,7 @@ import { command, group } from '../command.ts';
 import { note, printResult, UsageError } from '../context.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { keptPeriodOf, periodOptions, wholeNumber } from '../options.ts';
+import { keptPeriodOf, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { printData } from '../output.ts';
 import { grid, table } from '../table.ts';
 
@@ -47,7 +47,8 @@ export const historyCommands = [
     async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
       const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
       if (leftOut !== null) note(`Left out: ${leftOut}.`);
-      const batch = await client.history.query({ keys, ...keptPeriodOf(given), maxPoints, mean, source });
+      const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
+      const batch = await client.history.query({ keys, ...period, maxPoints, mean, source });
       if (batch.notice !== null) note(batch.notice);
       printResult(given, batch, () => csv(batch));
     },

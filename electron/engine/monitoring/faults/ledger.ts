@@ -25,8 +25,8 @@ import {
 } from './pure/fault-state.ts';
 
 const SHOWN_AFTER_END_MS = 3_600_000;
-/** As long as the history that charts show. */
-const RECORDED_MS = 14 * 24 * 3_600_000;
+/** As long as the nodes keep every second of a problem. */
+const RECORDED_MS = 31 * 24 * 3_600_000;
 /** For each cluster. */
 const ENDED_SHOWN = 50;
 /** The nodes' times are remembered for this many faults. */

@@ -11,7 +11,7 @@ import { openMetrics } from './open-metrics.ts';
 import { prometheusHistory } from './prometheus/prometheus-history.ts';
 import { PrometheusServer } from './prometheus/server.ts';
 import { queryHistory } from './query.ts';
-import { ROLLED_UP, SECONDS } from './store/tiers.ts';
+import { TIERS } from './store/tiers.ts';
 
 const SETTINGS = 'setting';
 const PROMETHEUS = 'prometheus';
@@ -97,7 +97,7 @@ export async function historyStatus(parts: HistoryParts, path: string): Promise<
     memoryBytes: history.rings.bytes,
     file: facts ? { path, bytes: facts.bytes, oldestUnixMs: facts.oldestUnixMs } : null,
     prometheusUrl: prometheusUrl(parts),
-    tiers: [SECONDS, ...ROLLED_UP].map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
+    tiers: TIERS.map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
   };
 }
 

@@ -14,8 +14,8 @@ import type { HistoryStore } from './store/history-store.ts';
 
 /** Length of the history in memory: one hour. */
 export const HISTORY_SECONDS = 3600;
-/** Gaps are filled in chunks of this length, so that current samples can be written in between. */
-const FILLED_AT_ONCE_MS = 5 * 60_000;
+/** Gaps are filled in chunks of about this many frames, so that current samples can be written in between. */
+const FILLED_AT_ONCE = 300;
 /** Late samples are added at most this often, because each time the charts get their whole period again. */
 const LATE_FILL_MS = 2500;
 
@@ -60,11 +60,12 @@ export class History {
 
   /** Adds past seconds, oldest first, where nothing is known. Rejects with HistoryUnavailableError. */
   async fill(frames: Iterable<Frame>): Promise<void> {
-    const pieceOf = ({ atUnixMs }: Frame) => Math.floor(atUnixMs / FILLED_AT_ONCE_MS);
+    const minuteOf = ({ atUnixMs }: Frame) => Math.floor(atUnixMs / 60_000);
     const piece: Frame[] = [];
     let isChanged = false;
     for (const frame of frames) {
-      if (piece[0] !== undefined && pieceOf(piece[0]) !== pieceOf(frame)) await this.store?.fill(piece.splice(0));
+      if (piece.length >= FILLED_AT_ONCE && minuteOf(piece.at(-1) ?? frame) !== minuteOf(frame))
+        await this.store?.fill(piece.splice(0));
       piece.push(frame);
       if (this.rings.fill(frame)) isChanged = true;
     }

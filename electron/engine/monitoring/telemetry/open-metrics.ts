@@ -9,7 +9,9 @@ import { type Metric, metricsOf, type SubjectKind, subjectKindOf, subjectKinds }
 import type { History } from './history.ts';
 import { everySecond, keptPeriod } from './query.ts';
 import type { Columns } from './rings/rings.ts';
-import type { Tier } from './store/tiers.ts';
+import type { HistoryStore } from './store/history-store.ts';
+import type { SeriesSelection } from './store/messages.ts';
+import { firstMinute, HOURS, MINUTES, type Tier } from './store/tiers.ts';
 
 export interface ExportRequest {
   readonly history: History;
@@ -53,7 +55,19 @@ async function wholePeriod({ history, nowUnixMs, ...whole }: ExportRequest, key:
   const { tier, ...kept } = keptPeriod(history, whole, nowUnixMs);
   const period = { keys: [key], ...kept };
   if (tier.name === 'seconds' || !history.store) return plain((await everySecond(history, period)).columns);
-  const columns = await history.store.steps({ ...period, tier, mean: true, maxPoints: pairs(period, tier) });
+  if (tier.name !== 'hours') return await meansOf(history.store, period, tier);
+  const split = firstMinute(Math.floor(nowUnixMs / 1000));
+  const hours = await meansOf(history.store, { ...period, to: Math.min(period.to, split - 1) }, HOURS);
+  const minutes = await meansOf(history.store, { ...period, from: Math.max(period.from, split) }, MINUTES);
+  return {
+    atUnixMs: [...hours.atUnixMs, ...minutes.atUnixMs],
+    series: { [key]: [hours, minutes].flatMap(({ series }) => series[key] ?? []) },
+  };
+}
+
+async function meansOf(store: HistoryStore, period: SeriesSelection, tier: Tier): Promise<Columns> {
+  if (period.from > period.to) return { atUnixMs: [], series: {} };
+  const columns = await store.steps({ ...period, tier, mean: true, maxPoints: pairs(period, tier) });
   const isStep = (_: unknown, row: number) => row % 2 === 0;
   return {
     atUnixMs: columns.atUnixMs.filter(isStep),

@@ -12,7 +12,7 @@ it('answers for the beginning of time with as much as is kept', async () => {
   const { atUnixMs } = await queryHistory(new History(), { ...question, source: 'own' }, NOW);
   expect(atUnixMs[0]).toBeGreaterThanOrEqual(NOW - HOUR_MS - 1000);
   const { from, to, tier } = keptPeriod({ store: {} as HistoryStore }, question, NOW);
-  expect([to - from, tier.name]).toEqual([14 * DAY_SECONDS, 'minutes']);
+  expect([to - from, tier.name]).toEqual([400 * DAY_SECONDS, 'hours']);
 });
 
 it('answers for the last hour by the second, also a moment after it was asked', () => {

@@ -9,12 +9,14 @@ import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
 export interface ExpressionContext {
   /** Time range for rates. */
   readonly windowSeconds: number;
+  /** Time between two rows of the answer. Missing: rows are close enough to miss no peak. */
+  readonly peakSeconds?: number | undefined;
   /** Address of a host. null: it is no longer in the fleet. */
   readonly addressOf: (hostId: string) => string | null;
 }
 
 /** `node`: selects the metrics of one node. */
-type Make = (selected: { node: string; window: string }) => string;
+type Make = (selected: { node: string; window: string; peakOf: (gauge: string) => string }) => string;
 
 const quantile =
   (share: number, metric: string): Make =>
@@ -24,6 +26,11 @@ const newest =
   (metric: string): Make =>
   ({ node }) =>
     `max(${metric} ${node})`;
+const highest =
+  (metric: string): Make =>
+  ({ node, peakOf }) =>
+    `max(${peakOf(metric)} ${node})`;
+const DATABASE = 'etcd_mvcc_db_total_size_in_bytes';
 const perSecond =
   (metric: string): Make =>
   ({ node, window }) =>
@@ -44,8 +51,8 @@ const ofNode: Readonly<Record<string, Make>> = {
   undecidedSlots: newest('synod_undecided_slots'),
   // Older nodes report the data folder under etcd's name, which newer ones use for memory.
   dataBytes: newest('(synod_data_folder_bytes or etcd_mvcc_db_total_size_in_bytes)'),
-  residentBytes: newest('process_resident_memory_bytes'),
-  slowestPeerMs: ({ node }) => `1000 * max(synod_peer_round_trip_seconds ${node})`,
+  residentBytes: highest('process_resident_memory_bytes'),
+  slowestPeerMs: (selected) => `1000 * ${highest('synod_peer_round_trip_seconds')(selected)}`,
   callsPerSecond: perSecond('synod_client_calls_total'),
   failedCallsPerSecond: perSecond(`synod_client_calls_total{outcome=~"${failures}"}`),
   refusedHandshakesPerSecond: perSecond('synod_client_refused_handshakes_total'),
@@ -54,11 +61,11 @@ const ofNode: Readonly<Record<string, Make>> = {
   clientReceiveBytesPerSecond: perSecond('etcd_network_client_grpc_received_bytes_total'),
   clientSendBytesPerSecond: perSecond('etcd_network_client_grpc_sent_bytes_total'),
   connections: newest('synod_client_connections'),
-  watchers: newest('etcd_debugging_mvcc_watcher_total'),
-  databaseBytes: newest('(etcd_mvcc_db_total_size_in_bytes and synod_data_folder_bytes)'),
-  quotaUsedRatio: newest('(etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes)'),
-  keys: newest('etcd_debugging_mvcc_keys_total'),
-  leases: newest('synod_leases'),
+  watchers: highest('etcd_debugging_mvcc_watcher_total'),
+  databaseBytes: ({ node, peakOf }) => `max((${peakOf(DATABASE)} and synod_data_folder_bytes) ${node})`,
+  quotaUsedRatio: ({ node, peakOf }) => `max((${peakOf(DATABASE)} / etcd_server_quota_backend_bytes) ${node})`,
+  keys: highest('etcd_debugging_mvcc_keys_total'),
+  leases: highest('synod_leases'),
 };
 
 type MakeOfHost = (selected: { labels: string; window: string }) => string;
@@ -87,13 +94,14 @@ const ofDisk: Readonly<Record<string, MakeOfHost>> = {
     `1 - max(node_filesystem_files_free{${labels}}) / max(node_filesystem_files{${labels}})`,
 };
 
-export function expressionOf(key: string, { windowSeconds, addressOf }: ExpressionContext): string | null {
+export function expressionOf(key: string, { windowSeconds, peakSeconds, addressOf }: ExpressionContext): string | null {
   const { subject, metric } = splitSeriesKey(key);
   const window = `${windowSeconds}s`;
   switch (subjectKindOf(subject)) {
     case 'node': {
       const node = `and on (job, instance) synod_node_info{node_id=${quoted(subject)}}`;
-      return own(ofNode, metric)?.({ node, window }) ?? null;
+      const peakOf = (gauge: string) => (peakSeconds ? `max_over_time(${gauge}[${peakSeconds}s])` : gauge);
+      return own(ofNode, metric)?.({ node, window, peakOf }) ?? null;
     }
     case 'host': {
       const labels = instance(addressOf(subject));

@@ -20,12 +20,13 @@ export async function prometheusHistory(
   const stepSeconds = Math.max(1, Math.ceil((to - from) / (question.maxPoints - 1)));
   const rows = Array.from({ length: Math.floor((to - from) / stepSeconds) + 1 }, (_, row) => from + row * stepSeconds);
   const windowSeconds = Math.max(4 * stepSeconds, SHORTEST_WINDOW_SECONDS);
+  const peakSeconds = stepSeconds >= SHORTEST_WINDOW_SECONDS ? stepSeconds : undefined;
   const series: HistoryBatch['series'] = {};
   const missing: string[] = [];
   const queue = [...question.keys];
   const worker = async () => {
     for (let key = queue.shift(); key !== undefined; key = queue.shift()) {
-      const expression = expressionOf(key, { windowSeconds, addressOf });
+      const expression = expressionOf(key, { windowSeconds, peakSeconds, addressOf });
       if (expression === null) missing.push(key);
       const values =
         expression === null ? new Map<number, number>() : await server.range({ expression, from, to, stepSeconds });

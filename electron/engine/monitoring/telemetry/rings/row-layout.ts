@@ -11,6 +11,7 @@ interface Field {
   readonly bytes: 4 | 8;
   /** The value is an id. So the last one represents a longer interval, not the mean. */
   readonly names: boolean;
+  readonly keepsLowest: boolean;
 }
 
 export class RowLayout {
@@ -23,7 +24,8 @@ export class RowLayout {
     this.#kind = kind;
     let offset = 0;
     this.fields = metricsOf(kind).map(([name, metric]) => {
-      const field = { name, offset, bytes: metric.exact ? 8 : 4, names: metric.names === true } as const;
+      const { exact, names = false, keepsLowest = !names } = metric;
+      const field = { name, offset, bytes: exact ? 8 : 4, names, keepsLowest } as const;
       offset += field.bytes;
       return field;
     });

@@ -4,7 +4,7 @@ import type { SubjectKind } from '../../../../contract/metrics.ts';
 import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
 import { type PackedRow, packRows, rowsIn } from './packed-second.ts';
 import { Rollup } from './rollup.ts';
-import { ROLLED_UP, SECONDS, type Tier } from './tiers.ts';
+import { firstMinute, HOURS, MINUTES, SECONDS, TENS, type Tier } from './tiers.ts';
 
 export interface PastSecond {
   /** Unix seconds. */
@@ -24,7 +24,10 @@ export function fillGaps(file: File, seconds: readonly PastSecond[]): void {
     file,
     seconds.filter(({ at }) => at >= newest - SECONDS.keptSeconds),
   );
-  for (const tier of ROLLED_UP) fillTier(file, tier, seconds);
+  const inTens = seconds.filter(({ at }) => at >= newest - TENS.keptSeconds);
+  fillTier(file, TENS, inTens);
+  for (const [tier, within] of Map.groupBy(seconds, ({ at }) => (at < firstMinute(newest) ? HOURS : MINUTES)))
+    fillTier(file, tier, within);
 }
 
 function fillSeconds({ database, kinds }: File, seconds: readonly PastSecond[]): void {
@@ -50,8 +53,11 @@ function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, second
       (row) => row.subjectId,
     )) {
       const kind = kinds.get(subjectId);
-      if (!kind || get.get(subjectId, begin) !== undefined) continue;
+      const known = get.get(subjectId, begin)?.['row'] as Uint8Array | undefined;
+      // A console may have seen only a moment of an hour, so an hour takes the peaks of both.
+      if (!kind || (known && name !== 'hours')) continue;
       const rollup = new Rollup(layoutOf(kind));
+      if (known) rollup.addCombined(known);
       for (const row of rows) rollup.add(row.view, row);
       if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
     }

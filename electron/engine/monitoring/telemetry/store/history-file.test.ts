@@ -147,7 +147,8 @@ describe('tiers', () => {
     [3602, 'tens'],
     [86_410, 'tens'],
     [86_411, 'minutes'],
-    [30 * 86_400, 'minutes'],
+    [14 * 86_400, 'minutes'],
+    [30 * 86_400, 'hours'],
   ])('%i seconds back: %s', (ageSeconds, name) => {
     expect(tierFor(ageSeconds).name).toBe(name);
   });

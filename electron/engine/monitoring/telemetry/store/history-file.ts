@@ -9,10 +9,11 @@ import { layoutOf } from '../rings/row-layout.ts';
 import { fillGaps, type PastSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';
 import { openHistory, setAside } from './history-schema.ts';
+import { ageMinutes } from './hours.ts';
 import { type Subject, type ThreadOptions } from './messages.ts';
 import { rowsIn } from './packed-second.ts';
 import { Rollup } from './rollup.ts';
-import { COARSEST_SECONDS, ROLLED_UP, SECONDS, type Tier } from './tiers.ts';
+import { beginOf, HOURS, MINUTES, ROLLED_UP, SECONDS, TENS, type Tier } from './tiers.ts';
 
 /** Deletes old rows of only a few subjects at a time, so that each second is quick. */
 const PRUNED_AT_ONCE = 8;
@@ -55,9 +56,9 @@ export class HistoryFile {
     return new HistoryReader(this.#database);
   }
 
-  /** The unfinished interval of a subject, for queries that include the present. */
+  /** The unfinished interval of a subject, for queries that include the present. For hours, it is the minute. */
   readonly open = (tierName: Tier['name'], subjectId: number): { begin: number; bytes: Uint8Array } | null => {
-    const interval = this.#intervals.find(({ tier }) => tier.name === tierName);
+    const interval = this.#intervals.find(({ tier }) => tier.name === (tierName === 'hours' ? 'minutes' : tierName));
     const rollup = interval?.rollups.get(subjectId);
     return interval?.begin == null || !rollup || rollup.isEmpty
       ? null
@@ -119,7 +120,7 @@ export class HistoryFile {
     for (const [key, id] of this.subjects) this.#learn({ id, key });
     const last = this.#database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'];
     if (last === null || last === undefined) return;
-    const from = Number(last) - (Number(last) % COARSEST_SECONDS);
+    const from = beginOf(MINUTES, Number(last));
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at >= ? ORDER BY at').all(from);
     this.#transaction(() => {
       for (const row of rows)
@@ -165,13 +166,15 @@ export class HistoryFile {
   }
 
   #prune(at: number): void {
-    const ids = [...this.#kinds.keys()];
-    for (const { name, keptSeconds } of ROLLED_UP) {
+    const subjects = [...this.#kinds];
+    if (this.#pruneFrom >= subjects.length) this.#pruneFrom = 0;
+    const due = subjects.slice(this.#pruneFrom, this.#pruneFrom + PRUNED_AT_ONCE);
+    this.#pruneFrom += PRUNED_AT_ONCE;
+    for (const [subjectId, kind] of due) ageMinutes(this.#database, { subjectId, layout: layoutOf(kind) }, at);
+    for (const { name, keptSeconds } of [TENS, HOURS]) {
       const drop = this.#database.prepare(`DELETE FROM ${name} WHERE subject_id = ? AND at < ?`);
-      for (let turn = 0; turn < Math.min(PRUNED_AT_ONCE, ids.length); turn++)
-        drop.run(ids[(this.#pruneFrom + turn) % ids.length] ?? 0, at - keptSeconds);
+      for (const [subjectId] of due) drop.run(subjectId, at - keptSeconds);
     }
-    this.#pruneFrom = (this.#pruneFrom + PRUNED_AT_ONCE) % Math.max(1, ids.length);
   }
 
   #transaction(work: () => void): void {
@@ -185,8 +188,4 @@ export class HistoryFile {
       throw error;
     }
   }
-}
-
-function beginOf(tier: Tier, at: number): number {
-  return at - (at % tier.stepSeconds);
 }

@@ -2,9 +2,10 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
 import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
+import { hoursOf, storedRows } from './hours.ts';
 import { rowOf } from './packed-second.ts';
 import { readAspect } from './rollup.ts';
-import type { Tier } from './tiers.ts';
+import { HOURS, MINUTES, type Tier } from './tiers.ts';
 
 export interface PeriodInSeconds {
   /** Unix seconds. Both ends are inclusive. */
@@ -56,7 +57,6 @@ export class HistoryReader {
     const first = from - (from % tier.stepSeconds);
     const length = Math.floor((to - first) / tier.stepSeconds) + 1;
     const columns = new Map(keys.map((key) => [key, new Float64Array(2 * length).fill(Number.NaN)]));
-    const sql = `SELECT at, row FROM ${tier.name} WHERE subject_id = ? AND at BETWEEN ? AND ?`;
     const bySubject = Map.groupBy(this.#locate(keys), ({ subjectId }) => subjectId);
     for (const [subjectId, wanted] of bySubject) {
       const put = (at: number, bytes: Uint8Array) => {
@@ -68,10 +68,20 @@ export class HistoryReader {
           column[place + 1] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'highest' });
         }
       };
-      for (const row of this.#database.prepare(sql).iterate(subjectId, first, to))
-        put(Number(row['at']), row['row'] as Uint8Array);
-      const pending = open(subjectId);
-      if (pending) put(pending.begin, pending.bytes);
+      const period = { subjectId, from: first, to: first + length * tier.stepSeconds - 1 };
+      const stored = (tier.name === 'hours' ? [HOURS, MINUTES] : [tier]).flatMap((one) =>
+        storedRows(this.#database, one, period),
+      );
+      const all = stored.concat(open(subjectId) ?? []);
+      const rows =
+        tier.name === 'hours' && wanted[0]
+          ? hoursOf(
+              all,
+              wanted[0].layout,
+              wanted.map(({ index }) => index),
+            )
+          : all;
+      for (const { begin, bytes } of rows) put(begin, bytes);
     }
     return columns;
   }
@@ -84,6 +94,7 @@ export class HistoryReader {
       'SELECT min(at) AS at FROM seconds',
       `SELECT min(${ofSubject('tens')}) AS at FROM subjects`,
       `SELECT min(${ofSubject('minutes')}) AS at FROM subjects`,
+      `SELECT min(${ofSubject('hours')}) AS at FROM subjects`,
     ].flatMap((sql) => {
       const at = this.#database.prepare(sql).get()?.['at'];
       return at === null || at === undefined ? [] : [Number(at)];

@@ -7,7 +7,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { metricsOf, subjectKinds } from '../../../../contract/metrics.ts';
 import { makePrivateFile } from '../../../state/computer/private-files.ts';
 
-const VERSION = 1;
+const VERSION = 2;
 /** Maximum size of the file: 8 GiB in pages of 4 KiB. Further data is dropped and counted. */
 const MOST_PAGES = 2 * 1024 * 1024;
 
@@ -18,6 +18,10 @@ const schema = `
   CREATE TABLE tens (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
     PRIMARY KEY (subject_id, at)) WITHOUT ROWID;
   CREATE TABLE minutes (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
+    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
+
+const hoursSchema = `
+  CREATE TABLE hours (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
     PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
 
 export interface OpenedHistory {
@@ -67,7 +71,8 @@ function prepareSchema(database: DatabaseSync): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
   if (version > VERSION)
     throw new Error(`a later version of Synod wrote it: schema ${version}, known up to ${VERSION}`);
-  if (version === 0) database.exec(`BEGIN IMMEDIATE; ${schema} PRAGMA user_version = ${VERSION}; COMMIT`);
+  const missing = [schema, hoursSchema].slice(version).join('');
+  if (missing !== '') database.exec(`BEGIN IMMEDIATE; ${missing} PRAGMA user_version = ${VERSION}; COMMIT`);
   const put = database.prepare('INSERT OR REPLACE INTO layout (kind, fields) VALUES (?, ?)');
   for (const kind of subjectKinds) {
     const fields = metricsOf(kind).map(([name, metric]) => `${name}:${'exact' in metric ? 8 : 4}`);

@@ -29,14 +29,28 @@ export class Rollup {
   add(view: DataView, row: { readonly at: number; readonly rowBytes: number }): void {
     for (let index = 0; index < this.#count.length; index++) {
       const value = this.#layout.read(view, row, index);
-      if (Number.isNaN(value)) continue;
-      const isName = this.#layout.fields[index]?.names === true;
-      const isFirst = this.#count[index] === 0 || isName;
-      this.#lowest[index] = isFirst ? value : Math.min(this.#lowest[index] ?? value, value);
-      this.#highest[index] = isFirst ? value : Math.max(this.#highest[index] ?? value, value);
-      this.#sum[index] = (isName ? 0 : (this.#sum[index] ?? 0)) + value;
-      this.#count[index] = isName ? 1 : (this.#count[index] ?? 0) + 1;
+      this.#take(index, { lowest: value, highest: value, mean: value });
     }
+  }
+
+  /** Adds a combined row. `indexes`: only these metrics. */
+  addCombined(bytes: Uint8Array, indexes: Iterable<number> = this.#count.keys()): void {
+    const rowBytes = bytes.length / ASPECTS;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const read = (aspect: Aspect, index: number) =>
+      this.#layout.read(view, { at: aspectPlaces[aspect] * rowBytes, rowBytes }, index);
+    for (const index of indexes)
+      this.#take(index, { lowest: read('lowest', index), highest: read('highest', index), mean: read('mean', index) });
+  }
+
+  #take(index: number, { lowest, highest, mean }: Record<Aspect, number>): void {
+    if (Number.isNaN(mean)) return;
+    const { names, keepsLowest } = this.#layout.fields[index] ?? {};
+    const isFirst = this.#count[index] === 0;
+    this.#lowest[index] = isFirst || !keepsLowest ? lowest : Math.min(this.#lowest[index] ?? lowest, lowest);
+    this.#highest[index] = isFirst || names ? highest : Math.max(this.#highest[index] ?? highest, highest);
+    this.#sum[index] = (names ? 0 : (this.#sum[index] ?? 0)) + mean;
+    this.#count[index] = names ? 1 : (this.#count[index] ?? 0) + 1;
   }
 
   get isEmpty(): boolean {
