@@ -26,3 +26,7 @@ it('names a spike instead of flattening the rest, but shows a lasting rise and a
   expect(rangeFor([...times(90, 4), ...times(10, 800)])).toMatchObject({ top: 800, spike: null });
   expect(rangeFor([...times(99, 0), 800])).toMatchObject({ top: 800, spike: null });
 });
+
+it('shows a spike whole in a large chart', () => {
+  expect(rangeFor([...times(99, 4), 800], { showsSpikes: true })).toMatchObject({ top: 800, spike: null });
+});

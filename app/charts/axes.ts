@@ -62,6 +62,8 @@ export interface AxisRules {
   readonly steps?: 'whole' | 'binary';
   /** The values only rise. The axis begins at the lowest one, and the lines bridge every gap. */
   readonly isCounter?: boolean;
+  /** The axis reaches up to the highest spike. */
+  readonly showsSpikes?: boolean;
   /** The value from which the judge finds trouble, and what it calls that. */
   readonly limit?: { readonly value: number; readonly text: string };
 }
@@ -80,7 +82,7 @@ const NEAR_LIMIT_RATIO = 2;
 export function rangeOf(
   rows: readonly Row[],
   lines: readonly ChartLine[],
-  { max, steps, isCounter, limit }: AxisRules,
+  { max, steps, isCounter, limit, showsSpikes }: AxisRules,
 ): Range & { readonly spike: Spike | null } {
   if (max !== undefined) return { bottom: 0, top: max, spike: null };
   const peaks: Spike[] = [];
@@ -95,7 +97,7 @@ export function rangeOf(
   }
   const [peak = { t: 0, value: 0 }] = peaks.sort((a, b) => b.value - a.value);
   const rest = peaks[Math.round(peaks.length * SPIKES.share)]?.value ?? 0;
-  const isFlattening = !isCounter && rest > 0 && peak.value > rest * SPIKES.ratio;
+  const isFlattening = !isCounter && !showsSpikes && rest > 0 && peak.value > rest * SPIKES.ratio;
   const fitted = isFlattening ? (peaks.find(({ value }) => value <= 2 * rest) ?? peak).value : peak.value;
   const highest = limit && limit.value <= fitted * NEAR_LIMIT_RATIO ? Math.max(fitted, limit.value) : fitted;
   const bottom = isCounter ? Math.min(lowest, highest) : 0;

@@ -2,6 +2,7 @@
 import {
   FULL_DISK_RATIO,
   FULL_MEMORY_RATIO,
+  FULL_QUOTA_RATIO,
   BUSY_CPU_RATIO,
   NOTICED_COMMIT_MS,
   SLOW_SYNC_MS,
@@ -57,6 +58,10 @@ export const metricLooks = {
     title: 'Disk sync',
     limit: { value: SLOW_SYNC_MS, text: `slow from a median of ${SLOW_SYNC_MS} ms` },
   },
+  databaseBytes: { ...bytes, title: 'Database size' },
+  quotaUsedRatio: { ...full(FULL_QUOTA_RATIO, 'warning'), title: 'Quota used' },
+  keys: { ...count, title: 'Keys', unit: 'count', saysUnit: true },
+  leases: { ...count, title: 'Leases', unit: 'count', saysUnit: true },
   dataBytes: { ...bytes, title: 'Data folder' },
   residentBytes: { ...bytes, title: 'Memory of the node' },
   eventLoopLagMs: { ...p99, title: 'Pauses of the node' },

@@ -1,7 +1,7 @@
 /** Periods as bars with a name each. Names that would overlap go to further rows. */
-import { useCallback, useState } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import { percentAt, placeOf } from './time-axis.ts';
+import { useWidth } from './use-width.ts';
 
 export interface Span extends Period {
   readonly text: string;
@@ -33,12 +33,7 @@ export function arranged(spans: readonly Span[], axis: Period, widthPx: number) 
 }
 
 export function Spans({ spans, axis }: { spans: readonly Span[]; axis: Period }) {
-  const [widthPx, setWidthPx] = useState(600);
-  const measure = useCallback((element: HTMLDivElement) => {
-    const observer = new ResizeObserver(([entry]) => setWidthPx(entry?.contentRect.width || 600));
-    observer.observe(element);
-    return () => observer.disconnect();
-  }, []);
+  const [widthPx, measure] = useWidth();
   const placed = arranged(spans, axis, widthPx);
   const rows = Math.max(0, ...placed.map(({ row }) => row + 1));
   return (

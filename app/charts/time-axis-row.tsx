@@ -1,23 +1,19 @@
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
-import { timeAxis } from './axes.ts';
 import { pointedAt, useShownRecording } from './chart-context.ts';
-import { momentText, percentAt } from './time-axis.ts';
+import { momentText, percentAt, timeLabels } from './time-axis.ts';
+import { useWidth } from './use-width.ts';
 
 /** The labels of a time axis, and the selected time. `className` must position it. */
 export function TimeAxis({ className }: { className: string }) {
   const recording = useShownRecording();
-  const { ticks, tickFormatter } = timeAxis(recording);
+  const [widthPx, measure] = useWidth();
   return (
-    <div className={cn('@container h-4 text-2xs whitespace-nowrap text-faint', className)}>
+    <div ref={measure} className={cn('h-4 text-2xs whitespace-nowrap text-faint', className)}>
       {recording.rows.length > 0 &&
-        ticks.map((t) => (
-          <span
-            key={t}
-            className={cn('absolute -translate-x-1/2', ticks.length > 4 && '@max-md:even:hidden')}
-            style={{ left: `${percentAt(t, recording)}%` }}
-          >
-            {tickFormatter(t)}
+        timeLabels(recording, widthPx).map(({ t, text }) => (
+          <span key={t} className="absolute -translate-x-1/2" style={{ left: `${percentAt(t, recording)}%` }}>
+            {text}
           </span>
         ))}
       <PointedTime />

@@ -1,10 +1,15 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
 import type { Period } from '../../electron/contract/period.ts';
 import { timeZone } from '../state/preferences.ts';
-import { formatClock, formatDay } from '../words/format.ts';
+import { formatClock, formatDate, formatDateTime, formatDay } from '../words/format.ts';
 
 const MINUTE_MS = 60_000;
 const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
+/** A longer axis names years. */
+const SEASON_MS = 180 * HALF_DAY_MS;
+const LETTER_PX = 6.6;
+/** Between two labels. A label may also reach this far beyond the end of the axis. */
+const LABEL_GAP_PX = 12;
 
 /** About six ticks at round times in the selected time zone. */
 export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
@@ -14,15 +19,31 @@ export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
     .filter((tick) => tick % 1000 === 0);
 }
 
-/** Shows seconds only if the ticks need them. Midnight shows the date. */
+/** Shows seconds only if the ticks need them. Midnight shows the date, and ticks that are months apart show the year. */
 export function tickText(atUnixMs: number, ticks: readonly number[]): string {
   const clock = formatClock(atUnixMs);
+  if (ticks.length > 1 && ticks.every((tick) => formatDateTime(tick).endsWith('-01 00:00')))
+    return `${formatDay(atUnixMs).slice(2)} ${formatDate(atUnixMs).slice(0, 4)}`;
   if (clock === '00:00:00') return formatDay(atUnixMs);
   return ticks.every((tick) => tick % MINUTE_MS === 0) ? clock.slice(0, 5) : clock;
 }
 
+/** The labels of as many evenly spaced ticks as fit on an axis of this width. */
+export function timeLabels(period: Period, widthPx: number): { readonly t: number; readonly text: string }[] {
+  const ticks = timeTicks(period);
+  const labels = ticks.map((t) => ({ t, text: tickText(t, ticks), x: (percentAt(t, period) / 100) * widthPx }));
+  const labelPx = LETTER_PX * Math.max(0, ...labels.map(({ text }) => text.length));
+  // Ticks on odd days are closer together at the end of a month.
+  const overlaps = (every: number) =>
+    labels.some(({ x }, at) => at % every === 0 && (labels[at + every]?.x ?? Infinity) - x < labelPx + LABEL_GAP_PX);
+  let every = 1;
+  while (overlaps(every)) every += 1;
+  return labels.filter(({ x }, at) => at % every === 0 && x + labelPx / 2 <= widthPx + LABEL_GAP_PX);
+}
+
 /** A moment on a long axis has its day. */
 export function momentText(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): string {
+  if (toUnixMs - fromUnixMs > SEASON_MS) return formatDateTime(atUnixMs);
   return `${toUnixMs - fromUnixMs > HALF_DAY_MS ? `${formatDay(atUnixMs)} ` : ''}${formatClock(atUnixMs)}`;
 }
 

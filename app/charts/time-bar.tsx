@@ -1,4 +1,4 @@
-/** Selects the period of the charts: the latest minutes to days, or a paused period with its age. */
+/** Selects the period of the charts: the latest minutes to a year, or a paused period with its age. */
 
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
 import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
@@ -23,9 +23,12 @@ import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
-import { formatAge, formatClock, formatDay } from '../words/format.ts';
+import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
 import { InquiryContext, pointedAt } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
+
+/** An older day is shown with its year. */
+const HALF_YEAR_MS = 183 * 86_400_000;
 
 /** The period that "Resume" returns to. */
 const lastLatest = createStore<PeriodChoice>(usualChoice);
@@ -119,7 +122,8 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
   const query = useRouteQuery();
   // A bundle keeps its period for ever.
   const notice = useContext(InquiryContext)?.bundle ? null : choiceNotice(query, now);
-  const isToday = formatDay(fromUnixMs) === formatDay(now);
+  const isToday = formatDate(fromUnixMs) === formatDate(now);
+  const dayOf = now - fromUnixMs > HALF_YEAR_MS ? formatDate : formatDay;
   return (
     <>
       {onResume !== null && (
@@ -128,8 +132,8 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
         </Button>
       )}
       <span className="text-xs text-dim" data-testid="charts-behind">
-        {isToday ? '' : `${formatDay(fromUnixMs)} `}
-        {formatClock(fromUnixMs)} to {formatDay(toUnixMs) === formatDay(fromUnixMs) ? '' : `${formatDay(toUnixMs)} `}
+        {isToday ? '' : `${dayOf(fromUnixMs)} `}
+        {formatClock(fromUnixMs)} to {dayOf(toUnixMs) === dayOf(fromUnixMs) ? '' : `${dayOf(toUnixMs)} `}
         {formatClock(toUnixMs)} ·{' '}
         <span className="font-medium text-text">{notice ?? `${formatAge(now - toUnixMs)} ago`}</span>
       </span>

@@ -1,6 +1,6 @@
 /** One chart of a panel: title, plot and legend. It can be opened large. */
 import { Maximize2 } from 'lucide-react';
-import { memo, type ReactNode, useCallback, useContext, useEffect, useRef, useState } from 'react';
+import { memo, type ReactNode, useCallback, useContext, useEffect, useMemo, useRef, useState } from 'react';
 import { createStore, useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
@@ -69,6 +69,7 @@ export const TimeChart = memo(function TimeChart({ spec, shape = 'tile' }: TimeC
 const Enlarge = memo(function Enlarge({ spec }: { spec: ChartSpec }) {
   const [isOpen, setIsOpen] = useState(false);
   const controls = useContext(ControlsContext);
+  const whole = useMemo(() => ({ ...spec, showsSpikes: true }), [spec]);
   const label = `Open ${spec.title} large`;
   return (
     <>
@@ -86,7 +87,7 @@ const Enlarge = memo(function Enlarge({ spec }: { spec: ChartSpec }) {
         <div className="-mx-3.5">
           {controls}
           <EventLane />
-          <TimeChart spec={spec} shape="large" />
+          <TimeChart spec={whole} shape="large" />
         </div>
       </Dialog>
     </>

@@ -48,5 +48,5 @@ it('never shows less than ten seconds, more than the kept history, or the future
   expect(shifted(hour, 0.5, NOW)).toEqual({ kind: 'fixed', ...hour });
   expect(shifted(hour, -1, NOW)).toMatchObject({ toUnixMs: NOW - 3_600_000 });
   const all = zoomed(hour, { factor: 10_000, nowUnixMs: NOW });
-  expect(all.kind === 'fixed' && all.toUnixMs - all.fromUnixMs).toBe(14 * 86_400_000);
+  expect(all.kind === 'fixed' && all.toUnixMs - all.fromUnixMs).toBe(400 * 86_400_000);
 });

@@ -18,6 +18,8 @@ export const latestLengths = [
   { value: HOUR_MS, name: '1h', label: '1 h' },
   { value: DAY_MS, name: '24h', label: '24 h' },
   { value: 14 * DAY_MS, name: '14d', label: '14 d' },
+  { value: 30 * DAY_MS, name: '30d', label: '30 d' },
+  { value: 365 * DAY_MS, name: '365d', label: '1 y' },
 ] as const;
 
 export const usualChoice: PeriodChoice = { kind: 'latest', lengthMs: latestLengths[0].value };

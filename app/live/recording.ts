@@ -24,6 +24,8 @@ export interface Recording extends Period {
 const MOST_FOLLOWED_MS = 3_600_000;
 /** Requests per length of the period: a period of 24 h is requested every 30 s. */
 const ASKED_PER_PERIOD = 2880;
+/** The first requests follow each other sooner, because a console that was just opened is still filling its gaps. */
+const FIRST_PAUSE_MS = 4000;
 
 /**
  * The latest recordings, by request. They are shown at once when a screen is opened again, also while the engine does
@@ -110,13 +112,13 @@ async function* answers(
   { keys, choice }: { keys: string[]; choice: PeriodChoice },
   signal: AbortSignal,
 ): AsyncGenerator<Recording, void, void> {
-  while (!signal.aborted) {
+  for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs *= 1.5) {
     const period = choice.kind === 'fixed' ? choice : latest(choice.lengthMs);
     const { fromUnixMs, toUnixMs } = period;
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
     yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice };
     if (choice.kind === 'fixed') return;
-    await pause(choice.lengthMs / ASKED_PER_PERIOD, signal);
+    await pause(Math.min(pauseMs, choice.lengthMs / ASKED_PER_PERIOD), signal);
   }
 }
 

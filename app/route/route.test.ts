@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clusterTabs, formatRoute, hostTabs, parseRoute } from './route.ts';
+import { clusterTabs, formatRoute, formatRouteAtTime, hostTabs, parseRoute } from './route.ts';
 
 it('parses every route that it formats', () => {
   for (const tab of clusterTabs) {
@@ -52,4 +52,10 @@ it('opens the address of the former tab Changes', () => {
 
 it('ignores the part after "?"', () => {
   expect(parseRoute('#/cluster/c-ab12cd34/nodes?last=1h')).toMatchObject({ clusterId: 'c-ab12cd34', tab: 'nodes' });
+});
+
+it('takes the period along to a host, but opens the table of incidents', () => {
+  const host = { screen: 'host', hostId: 'h-ab12cd34', tab: 'overview' } as const;
+  expect(formatRouteAtTime(host, 'last=30d&view=x')).toBe('#/host/h-ab12cd34/overview?last=30d');
+  expect(formatRouteAtTime({ screen: 'incidents' }, 'last=30d')).toBe('#/incidents');
 });

@@ -72,10 +72,12 @@ export function formatRoute(route: Route): string {
   return `#/cluster/${route.clusterId}/${route.tab}${detail === '' ? '' : `/${detail}`}`;
 }
 
-/** The address of `route` with the fixed period and the moment of `query`, if the screen has a time. */
+/** The address of `route` with the period and the moment of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
   const hasTime = route.screen === 'cluster' || route.screen === 'host' || route.screen === 'incidents';
-  const time = query.split('&').filter((part) => hasTime && /^(from|to|at)=/.test(part));
+  // With "last", the page of incidents would explain that period instead of showing its table.
+  const kept = route.screen === 'incidents' ? /^(from|to|at)=/ : /^(from|to|at|last)=/;
+  const time = query.split('&').filter((part) => hasTime && kept.test(part));
   return time.length === 0 ? formatRoute(route) : `${formatRoute(route)}?${time.join('&')}`;
 }
 

@@ -2,7 +2,7 @@
 import { useSyncExternalStore } from 'react';
 import { changedQuery, formatRouteAtTime, parseRoute, type Route } from './route.ts';
 
-/** Keeps a fixed period. */
+/** Keeps the period. */
 export function goTo(route: Route): void {
   location.hash = formatRouteAtTime(route, currentQuery());
 }

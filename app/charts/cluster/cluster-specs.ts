@@ -24,7 +24,7 @@ const signsOfLife: Readonly<Record<string, string>> = {
 /** One line for each node, or for each host. */
 function chartOf(metric: ChartedMetric, members: readonly ChartedMember[]): ChartSpec {
   const isOfHost = metric in metrics.host;
-  const sign = signsOfLife[metric];
+  const sign = metric === 'slowestPeerMs' && members.length === 1 ? 'decidedUpTo' : signsOfLife[metric];
   const lines = members.map(({ memberSlot, nodeId, name, hostId, hostName }) => ({
     series: `${isOfHost ? hostId : nodeId}/${metric}`,
     name: isOfHost ? hostName : name,
@@ -76,7 +76,6 @@ export function chartGroups(clusterId: string, members: readonly ChartedMember[]
       total('refusedHandshakesPerSecond', 'refused connections', 'text'),
     ],
   };
-  const writes = { ...metricLooks.writesPerSecond, lines: [total('writesPerSecond', 'cluster', 'accent')] };
   const progress = of('decidedUpTo');
   const lagLines = progress.lines.map((line) => ({ ...line, series: lagKey(line.series) }));
   const lag = { ...units.count, title: 'Lag', unit: 'slots', derive: withLag, lines: lagLines };
@@ -90,10 +89,10 @@ export function chartGroups(clusterId: string, members: readonly ChartedMember[]
         of,
       ),
     },
-    data: { '': [writes, of('dataBytes'), of('diskUsedRatio')] },
     all: {
       Clients: service,
-      Consensus: [withMedian(of('commitP99Ms')), progress, lag],
+      Database: (['databaseBytes', 'quotaUsedRatio', 'residentBytes', 'keys', 'leases', 'watchers'] as const).map(of),
+      Consensus: [withMedian(of('commitP99Ms')), of('slowestPeerMs'), progress, lag],
       Disk: [withMedian(of('fsyncP99Ms')), of('dataBytes'), of('diskUsedRatio')],
       Host: [of('cpuRatio'), of('memoryUsedRatio'), of('eventLoopLagMs')],
     },

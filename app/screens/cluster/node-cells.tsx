@@ -4,13 +4,14 @@ import type { NodeView } from '../../../electron/contract/model.ts';
 import { fleet } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import type { NodeState } from '../../live/node-state.ts';
-import { formatRoute } from '../../route/route.ts';
+import { useLinkAtTime } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
 import { cn } from '../../ui/class-names.ts';
 import { Swatch } from '../../ui/swatch.tsx';
 
 export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
   const host = useStore(fleet, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
+  const linkTo = useLinkAtTime();
   return (
     <th scope="row" className={cn('pr-3 pl-3.5 font-medium', isOneLine ? 'max-w-52 truncate' : 'py-2')}>
       <Swatch memberSlot={memberSlot} className="mr-2" />
@@ -19,7 +20,7 @@ export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { no
         on{' '}
         <a
           className="underline decoration-edge hover:text-text"
-          href={formatRoute({ screen: 'host', hostId, tab: 'overview' })}
+          href={linkTo({ screen: 'host', hostId, tab: 'overview' })}
         >
           {host}
         </a>

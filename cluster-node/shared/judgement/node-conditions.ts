@@ -1,12 +1,10 @@
 /** The rows of the table of conditions that are about one node. */
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
-import { DISK_HANGS_AFTER_MS } from '../contract/common/conditions.ts';
+import { DISK_HANGS_AFTER_MS, FULL_QUOTA_RATIO } from '../contract/common/conditions.ts';
 import { formatBytes, formatDuration } from '../contract/common/wording.ts';
 import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
 import { votes } from './quorum.ts';
-
-const NEARLY_FULL = 0.9;
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
@@ -249,8 +247,8 @@ export const nodeConditions = {
   quotaNearlyFull: {
     rule: ofNode(({ report }) => {
       const { store, alarms } = report ?? {};
-      if (alarms?.length || !store?.quotaBytes || store.bytes < NEARLY_FULL * store.quotaBytes) return null;
-      const share = `more than ${100 * NEARLY_FULL} % of ${formatBytes(store.quotaBytes)}`;
+      if (alarms?.length || !store?.quotaBytes || store.bytes < FULL_QUOTA_RATIO * store.quotaBytes) return null;
+      const share = `more than ${100 * FULL_QUOTA_RATIO} % of ${formatBytes(store.quotaBytes)}`;
       return said(`Keys and history take ${share}. Above that, puts are refused.`, `Keys and history took ${share}.`);
     }),
     health: 'note',

@@ -9,7 +9,6 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
-import { LazyCharts } from '../lazy-charts.tsx';
 import { backupColumns } from './backup-columns.tsx';
 import { PeriodsCard } from './periods-card.tsx';
 import { RehearsalCard } from './rehearsal-card.tsx';
@@ -68,9 +67,6 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
         </Card>
         <SetAsideCard cluster={cluster} />
         {isMomentOpen && <RestoreFileDialog cluster={cluster} first="moment" onClose={() => setMomentOpen(false)} />}
-      </div>
-      <div className="col-span-full min-w-0">
-        <LazyCharts cluster={cluster} only="data" />
       </div>
     </div>
   );

@@ -2,7 +2,8 @@
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
-import { type ClusterTab, formatRoute } from '../../../route/route.ts';
+import type { ClusterTab } from '../../../route/route.ts';
+import { useLinkAtTime } from '../../../route/router.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Ago } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
@@ -17,7 +18,8 @@ interface FigureProps {
 }
 
 export function KeyFigures({ cluster }: { cluster: ClusterView }) {
-  const linkTo = (tab: ClusterTab) => formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab });
+  const linkAtTime = useLinkAtTime();
+  const linkTo = (tab: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
     <KeyFigureRow isCurrent={useEngineReached()}>
       <Tolerance cluster={cluster} href={linkTo('nodes')} />

@@ -10,6 +10,7 @@ import { useLinkAtTime } from '../../../route/router.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
+import { Busy } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { AgeIfOld, Unknown } from '../../../ui/figures.tsx';
@@ -41,17 +42,17 @@ export function OverviewTab(props: { host: HostView; health: HostHealthSummary |
     );
   return (
     <>
+      <HostFigures host={host} health={health} />
+      <Suspense fallback={<Busy className="surface min-h-140 justify-center">Loading the charts…</Busy>}>
+        <HostCharts host={host} />
+      </Suspense>
       <div className="grid grid-cols-[minmax(0,1fr)_minmax(0,380px)] gap-3.5">
         <Findings health={health} />
         <HostNodes host={host} details={details} />
       </div>
-      <HostFigures host={host} health={health} />
       <BusiestPrograms hostId={host.hostId} />
       <DiskTable host={host} details={details} />
       <FillingDisks details={details} />
-      <Suspense>
-        <HostCharts host={host} />
-      </Suspense>
     </>
   );
 }

@@ -54,6 +54,8 @@ export const NOTICED_COMMIT_MS = 500;
 export const BUSY_CPU_RATIO = 0.95;
 export const FULL_MEMORY_RATIO = 0.95;
 export const FULL_DISK_RATIO = 0.85;
+/** A node gets a warning when its database uses this share of the quota. */
+export const FULL_QUOTA_RATIO = 0.9;
 
 /** Certificates that expire sooner than this should be replaced. */
 export const RENEW_CERTIFICATES_BEFORE_MS = 30 * 86_400_000;
