@@ -117,7 +117,7 @@ export type HostHealth = z.infer<typeof hostHealthSchema>;
 export const cardColumns: Columns<Card> = {
   card: (one) => one.name,
   bond: (one) => one.bond ?? '–',
-  link: (one) => one.link,
+  link: ({ link, isOutsideAggregator }) => (link === 'down' && isOutsideAggregator ? 'not aggregated' : link),
   speed: ({ link, speed, bestSpeed }) => {
     if (link !== 'up') return '–';
     return speed && `${formatSpeed(speed)}${bestSpeed && bestSpeed > speed ? `, was ${formatSpeed(bestSpeed)}` : ''}`;

@@ -18,7 +18,10 @@ const upTo = (last: number, make: (n: number) => string) => Array.from({ length:
  */
 export function typesBehind(vendor: string, model: string): readonly string[] {
   const named = `${vendor} ${model}`;
-  if (/megaraid|perc|lsi|avago|broadcom|\bsmc\b|serveraid/i.test(named)) return upTo(31, (n) => `megaraid,${n}`);
+  // This NVMe boot device has no pass-through to its drives.
+  if (/\bns\d{3}i\b/i.test(named)) return [];
+  if (/megaraid|\bmr\d{3}[ie]\b|perc|lsi|avago|broadcom|\bsmc\b|serveraid/i.test(named))
+    return upTo(31, (n) => `megaraid,${n}`);
   if (/^hpe?\b|logical volume/i.test(named)) return upTo(63, (n) => `cciss,${n}`);
   if (/adaptec|\basr\d*\b/i.test(named)) return upTo(15, (n) => `aacraid,0,0,${n}`);
   return ['sat', 'scsi'];

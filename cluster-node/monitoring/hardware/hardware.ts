@@ -1,9 +1,8 @@
 /** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Hardware } from '../../shared/contract/host/hardware.ts';
 import { inTurn, KERNEL, type KernelRoots, kernelNames, kernelText } from '../metrics/kernel-files.ts';
-import { parseMdstat } from './mdstat.ts';
+import { readRaids } from './mdstat.ts';
 
 const MOST_SENSORS = 64;
 
@@ -29,18 +28,15 @@ export async function readSensors(
 export async function readCounters(
   roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL,
 ): Promise<Pick<Hardware, 'memory' | 'raids'>> {
-  const [memory, mdstat] = await Promise.all([
-    readMemory(roots.sys),
-    readFile(join(roots.proc, 'mdstat'), 'utf8').catch(() => null),
-  ]);
+  const [memory, raids] = await Promise.all([readMemory(roots.sys), readRaids(roots)]);
   return {
     memory: {
       found: memory,
       unknown: memory.length === 0 ? 'the kernel counts no memory errors (no ECC memory, or no EDAC driver)' : null,
     },
     raids: {
-      found: mdstat === null ? [] : parseMdstat(mdstat),
-      unknown: mdstat === null ? 'the kernel has no software RAID (md is not loaded)' : null,
+      found: raids ?? [],
+      unknown: raids === null ? 'the kernel has no software RAID (md is not loaded)' : null,
     },
   };
 }

@@ -138,6 +138,19 @@ it('calls a sound drive bad when it vanishes, but not when no drive can be asked
   expect(await host.read()).toEqual([]);
 });
 
+it.each<Partial<Drive>>([
+  { model: 'IET VIRTUAL-DISK' },
+  { model: 'Amazon Elastic Block Store' },
+  { isExternal: true },
+  { protocol: 'SCSI', attributes: [], celsius: 0 },
+])('forgets a detached volume with %j, and does not take it for the replacement of a dead drive', async (change) => {
+  const host = new Host();
+  const volume = drive(0, { serial: 'V', ...change });
+  expect([await host.read(volume), await host.read()]).toEqual([[], []]);
+  await host.read(drive(0));
+  expect([await host.read(), await host.read(volume)]).toEqual([[BAD], [BAD]]);
+});
+
 it('gives a listed drive a second chance, and leaves one that its array has lost to the array', async () => {
   const host = new Host();
   await host.read(drive(0));

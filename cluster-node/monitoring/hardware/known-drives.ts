@@ -1,6 +1,7 @@
 /**
  * What a node remembers of its host's drives. A drive that no longer answers is bad, because that is
- * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence. Pure.
+ * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence.
+ * A detached volume is forgotten at once: if it held the data, devices/ reports the loss. Pure.
  */
 import * as z from 'zod';
 import {
@@ -30,6 +31,8 @@ export type KnownDrive = z.infer<typeof knownDriveSchema>;
 export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
 
 const MOST_KNOWN = 128;
+/** Volumes of iSCSI targets, hypervisors and clouds. Some of them make up SMART values. */
+const VOLUME_MODELS = /virtual|iscsi|^lio-org|elastic block stor|persistentdisk|nvme_card-pd|msft nvme accelerator/i;
 
 export function afterReading(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
   const { found, atUnixMs } = reading;
@@ -42,7 +45,8 @@ export function afterReading(known: readonly KnownDrive[], reading: DriveReading
   }));
   // After a boot, another known drive may have the name of a dead one.
   const succeeds = (now: Drive, then: Drive) =>
-    identityOf(now) === identityOf(then) || (isAtSamePlace(now, then) && !before.has(identityOf(now)));
+    identityOf(now) === identityOf(then) ||
+    (isAtSamePlace(now, then) && !before.has(identityOf(now)) && !isDetachable(now));
   const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
   const absent = known
     .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
@@ -53,7 +57,8 @@ export function afterReading(known: readonly KnownDrive[], reading: DriveReading
       // One that is still listed may just be busy.
       const isSure = reading.unknown === null && (one.isSilent || !found.some((now) => isAtSamePlace(now, one.drive)));
       return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
-    });
+    })
+    .filter(({ drive, isGone }) => !(isGone && isDetachable(drive)));
   return [...present, ...absent].slice(0, MOST_KNOWN);
 }
 
@@ -76,11 +81,18 @@ export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray 
   const { reasons } = judgeDrive(drive, baseline);
   if (!isSilent) return reasons;
   const bad = reasons.find(({ level }) => level === 'bad');
-  if (isLostByArray || (bad === undefined && !isGone)) return [];
+  if (isLostByArray || (isGone && isDetachable(drive)) || (bad === undefined && !isGone)) return [];
   const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
   return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
+}
+
+/** Whether attaching and detaching the device is routine. A SCSI volume passes SMART without measuring anything. */
+function isDetachable({ isExternal, model, protocol, passed, attributes, celsius, powerOnHours }: Drive): boolean {
+  const measuresNothing =
+    protocol === 'SCSI' && passed === true && attributes.length === 0 && !celsius && !powerOnHours;
+  return isExternal === true || measuresNothing || VOLUME_MODELS.test(model ?? '');
 }
 
 /** Behind a controller, the number in the type tells drives apart. */

@@ -3,7 +3,7 @@
  * types. Sleeping drives are not woken. Each query has a timeout, and so does the whole run.
  */
 import { execFile } from 'node:child_process';
-import { access, readdir, readFile } from 'node:fs/promises';
+import { access, readdir, readFile, realpath } from 'node:fs/promises';
 import type { Drive, Drives } from '../../shared/contract/host/hardware.ts';
 import {
   type DriveAddress,
@@ -20,6 +20,8 @@ const MOST_DRIVES = 64;
 /** A controller's drive numbers may have gaps; stop after this many empty ones in a row. */
 const EMPTY_IN_A_ROW = 4;
 const OUTPUT_BYTES_AT_MOST = 1 << 20;
+/** Matches the path in /sys of a device behind iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
+const EXTERNAL_PATH = /\/(session\d+|rport-[\d:-]+|nvme-fabrics|usb\d+)\//;
 
 export const NO_SMARTCTL = 'smartctl is not installed there (package smartmontools)';
 
@@ -30,6 +32,7 @@ interface Disk {
   readonly name: string;
   readonly vendor: string;
   readonly model: string;
+  readonly isExternal?: boolean;
 }
 
 export interface SmartParts {
@@ -72,7 +75,12 @@ export async function readDrives(parts: SmartParts = realParts): Promise<Drives>
     const isShown = known.has(device) || known.has(controllerOf(device)) || (isVolume(disk) && hasNumbered);
     if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(parts, disk, isOver)));
   }
-  const drives = onceEach(found);
+  const external = new Set(
+    disks.filter(({ isExternal }) => isExternal).map(({ name }) => controllerOf(`/dev/${name}`)),
+  );
+  const drives = onceEach(found).map((drive) =>
+    external.has(controllerOf(drive.device)) ? { ...drive, isExternal: true } : drive,
+  );
   const late = parts.nowMs() >= endMs ? 'not all drives answered in time' : null;
   return {
     found: drives,
@@ -178,6 +186,13 @@ export async function disksIn(sys: string): Promise<Disk[]> {
       name,
       vendor: await read(`${sys}/block/${name}/device/vendor`),
       model: await read(`${sys}/block/${name}/device/model`),
+      ...((await isExternalDevice(`${sys}/block/${name}/device`)) && { isExternal: true }),
     })),
   );
+}
+
+async function isExternalDevice(device: string): Promise<boolean> {
+  // With native NVMe multipath, the device is a subsystem that links to its controllers.
+  const controller = (await readdir(device).catch(() => [])).find((name) => /^nvme\d+$/.test(name)) ?? '';
+  return EXTERNAL_PATH.test(await realpath(`${device}/${controller}`).catch(() => ''));
 }

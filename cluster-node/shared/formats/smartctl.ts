@@ -106,9 +106,20 @@ export function parseDrive(json: string, at: DriveAddress): Drive {
   };
 }
 
+const RAID_MODELS = [
+  /logical volume|raid/i,
+  /^(lsi|avago|broadcom|adaptec|asr\d*|smc)\b/i,
+  // Dell
+  /\b(perc|dellboss|boss-[ns]\d)\b/i,
+  // HPE
+  /\b(ns|mr|sr)\d{3}[ie]\b/i,
+  // Lenovo
+  /\bthinksystem m\.2|\bnvme 2-bay\b/i,
+];
+
 /** Such a volume says that it is well, whatever the state of its drives. */
 export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
-  return /logical volume|raid|\b(perc|dellboss)\b|^(lsi|avago|broadcom|adaptec|asr\d*|smc)\b/i.test(model ?? '');
+  return RAID_MODELS.some((pattern) => pattern.test(model ?? ''));
 }
 
 export function unknownDrive({ device, type }: DriveAddress, why: string): Drive {

@@ -53,7 +53,8 @@ function describe(layer: Layer, below: readonly Layer[]): string {
   const own = layer.state === 'failed' ? 'has failed' : `is ${layerStateInWords(layer)}`;
   const first = layer.kind === 'drive' ? [] : [`It lies under the data, and ${own}.`];
   const more = drives.size > MOST_NAMED_DRIVES ? [`${drives.size} drives are affected.`] : [];
-  return [...first, ...[...drives].slice(0, MOST_NAMED_DRIVES), ...more].join(' ');
+  const errors = layer.kind === 'pool' && layer.detail ? [`ZFS reports ${layer.detail}.`] : [];
+  return [...first, ...errors, ...[...drives].slice(0, MOST_NAMED_DRIVES), ...more].join(' ');
 }
 
 /** Each has the state of the member that lies on it. */
@@ -73,6 +74,8 @@ function describeDrive(drive: Layer, noun: string): string {
 }
 
 function adviceOn({ kind, name, state }: Layer): string {
+  if (state === 'corrupt')
+    return `List the damaged files with \`zpool status -v ${name}\`. If any is in the data directory, replace the node. Restore or delete the others, then run \`zpool scrub ${name}\`.`;
   if (state === 'rebuilding' || state === 'syncing')
     return 'Wait until that has finished, and pull no other drive meanwhile.';
   const repair = state === 'failed' && kind !== 'multipath' ? undefined : repairs[kind]?.(name);
@@ -83,12 +86,20 @@ export function networkReasons(cards: readonly Card[]): HostReason[] {
   const ofBonds = [...Map.groupBy(cards, ({ bond }) => bond)].flatMap(([bond, legs]): HostReason[] => {
     const lost = legs.filter(({ link }) => link === 'down' || link === 'missing');
     if (bond === undefined || lost.length === 0) return [];
-    const which = lost.map(({ name, link }) => `${name} ${link === 'down' ? 'has no link' : 'has left it'}`);
+    const which = lost.map(describeLostLeg);
     const text = `It has ${legs.filter(({ link }) => link === 'up').length} of its ${legs.length} links: ${listed(which)}.`;
-    const check = `Check the card, the cable and the switch port of ${listed(lost.map(({ name }) => name))}.`;
+    const names = listed(lost.map(({ name }) => name));
+    const check = lost.every(({ isOutsideAggregator }) => isOutsideAggregator)
+      ? `Compare the LACP settings of the switch port of ${names} with \`/proc/net/bonding/${bond}\`.`
+      : `Check the card, the cable and the switch port of ${names}.`;
     return [{ level: 'bad', subject: `bond ${bond}`, text, nextStep: `${check} ${ACCEPT}` }];
   });
   return [...ofBonds, ...cards.flatMap(cardReasons)];
+}
+
+function describeLostLeg({ name, link, isOutsideAggregator }: Card): string {
+  if (isOutsideAggregator) return `${name} is outside the active LACP aggregator`;
+  return `${name} ${link === 'down' ? 'has no link' : 'has left it'}`;
 }
 
 function cardReasons({ name, speed, bestSpeed, burst }: Card): HostReason[] {

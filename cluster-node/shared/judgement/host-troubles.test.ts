@@ -35,6 +35,8 @@ it.each<[Found<'raids'>, string, string?]>([
   [{ working: null }, 'ok'],
   [{ isActive: false }, 'bad', 'It is not active.'],
   [{ working: 1 }, 'bad', '1 of 2 disks work.'],
+  [{ working: 1, action: 'check' }, 'bad', '1 of 2 disks work; check.'],
+  [{ working: 1, action: 'resync' }, 'bad', '1 of 2 disks work; resync.'],
   [{ working: 1, action: 'recovery' }, 'warn', '1 of 2 disks work; recovery.'],
   [{ working: 1, action: 'recovery', progressRatio: 0.5 }, 'warn', '1 of 2 disks work; recovery, 50 % done.'],
 ])('an array with %j is %s', (change, level, text) => {

@@ -1,7 +1,7 @@
 /** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
 import { BUSY_CPU_RATIO, FULL_DISK_RATIO } from '../contract/common/conditions.ts';
 import type { Layer } from '../contract/host/devices.ts';
-import type { Hardware } from '../contract/host/hardware.ts';
+import { type Hardware, raidLevel } from '../contract/host/hardware.ts';
 import type { DiskSample, HostSample } from '../contract/calls/sample.ts';
 import { formatPercent } from '../contract/common/wording.ts';
 import { badParts } from './node-conditions.ts';
@@ -56,20 +56,22 @@ export function raidReasons(hardware: Hardware | null, underData: readonly Layer
   const others = hardware?.raids.found.filter(
     (raid) => !underData.some(({ kind, name }) => kind === 'md' && name === raid.name),
   );
-  return (others ?? []).flatMap(({ name, isActive, disks, working, action, progressRatio }) => {
+  return (others ?? []).flatMap((raid) => {
+    const { name, isActive, disks, working, action, progressRatio } = raid;
     const subject = `array ${name}`;
     if (!isActive)
       return [
         { level: 'bad', subject, text: 'It is not active.', nextStep: `See \`mdadm --detail /dev/${name}\`.` },
       ] as const;
-    if (disks === null || working === null || working >= disks) return [];
+    const level = raidLevel(raid);
+    if (level === 'ok') return [];
     const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
     const text = `${working} of ${disks} disks work${action === null ? '' : `; ${action}${done}`}.`;
     const nextStep =
-      action === null
+      level === 'bad'
         ? `Replace the missing disk: \`mdadm --detail /dev/${name}\`.`
         : 'Wait until it has finished, and avoid heavy load on the array until then.';
-    return [{ level: action === null ? 'bad' : 'warn', subject, text, nextStep }] as const;
+    return [{ level, subject, text, nextStep }] as const;
   });
 }
 

@@ -7,9 +7,9 @@ import { root } from '../../fixtures/built.ts';
 import type { Machine } from './machine.ts';
 
 const FILES = `/proc/{mdstat,diskstats,spl/kstat/zfs/*/state} /sys/class/net/bonding_masters
-  /sys/class/block/*/{dev,partition,serial,dm/{name,uuid},device/{state,model,serial,vpd_pg80},md/dev-*/state}
+  /sys/class/block/*/{dev,partition,serial,dm/{name,uuid},device/{state,model,serial,vpd_pg80},md/{sync_action,dev-*/state}}
   /sys/fs/btrfs/*-*/{label,devinfo/*/{missing,replace_target,error_stats}}
-  /sys/class/net/[be]*/{flags,carrier,speed,statistics/[rt]x_errors,bonding/slaves,bonding_slave/mii_status}`;
+  /sys/class/net/[be]*/{flags,carrier,speed,statistics/[rt]x_errors,bonding/{slaves,ad_aggregator},bonding_slave/{mii_status,ad_*}}`;
 /** Only their names matter. */
 const LINKS = '/sys/class/block/*/slaves/* /sys/fs/btrfs/*-*/{devices/*,allocation/data/raid*} /sys/class/net/*/device';
 

@@ -1,7 +1,7 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import type { Hardware } from '../../../../cluster-node/shared/contract/host/hardware.ts';
+import { type Hardware, type Raid, raidLevel } from '../../../../cluster-node/shared/contract/host/hardware.ts';
 import { formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { describeWatch, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
@@ -92,15 +92,13 @@ function NodeWatches({ details: { watches } }: { details: HostHealth }) {
   );
 }
 
-type Raid = Hardware['raids']['found'][number];
-
 function Raids({ section, at }: { section: Hardware['raids'] | null; at: number | null }) {
   return (
     <SectionCard title="Software arrays (md)" section={section} at={at} none="This host has no software arrays.">
       <ul className="grid gap-2">
         {section?.found.map((raid) => (
           <li key={raid.name} className="flex gap-2">
-            <FindingIcon level={levelOf(raid)} className="mt-0.5" />
+            <FindingIcon level={raidLevel(raid)} className="mt-0.5" />
             <span>
               <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
             </span>
@@ -109,12 +107,6 @@ function Raids({ section, at }: { section: Hardware['raids'] | null; at: number 
       </ul>
     </SectionCard>
   );
-}
-
-function levelOf({ isActive, disks, working, action }: Raid): 'ok' | 'warn' | 'bad' {
-  if (!isActive) return 'bad';
-  if (disks === null || working === null || working >= disks) return 'ok';
-  return action === null ? 'bad' : 'warn';
 }
 
 function stateOf({ isActive, disks, working, action, progressRatio }: Raid): string {

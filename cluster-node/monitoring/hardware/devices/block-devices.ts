@@ -1,8 +1,8 @@
 /** Follows a block device through /sys down to its drives. The links to a pulled drive stay, and lead nowhere. */
-import { readFile } from 'node:fs/promises';
+import type { Raid } from '../../../shared/contract/host/hardware.ts';
 import { isRaidVolume } from '../../../shared/formats/smartctl.ts';
 import { inTurn, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
-import { parseMdstat } from '../mdstat.ts';
+import { readRaids } from '../mdstat.ts';
 import {
   type Chain,
   chainOf,
@@ -56,7 +56,7 @@ async function driveChain(name: string, folder: string, files: readonly string[]
     controllers.length > 0 ? await inTurn(controllers, (one) => kernelText(`${folder}/device/${one}/state`)) : [state];
   const dead = states.filter((one) => DEAD.has(one));
   if (dead.length > 0) return chainOf({ ...drive, state: dead.length === states.length ? 'failed' : 'errors' });
-  return isRaidVolume({ model: `${vendor} ${model}` })
+  return isRaidVolume({ model: `${vendor} ${model}`.trim() })
     ? chainOf({
         ...drive,
         state: 'unknown',
@@ -75,7 +75,7 @@ async function arrayChain(name: string, members: ReadonlyMap<string, Chain>, { s
       isLost: flags.includes('in_sync') && lacksDrive(chain),
     };
   });
-  const raid = parseMdstat(await readFile(`${proc}/mdstat`, 'utf8').catch(() => '')).find((one) => one.name === name);
+  const raid = (await readRaids({ sys, proc }))?.find((one) => one.name === name);
   const state: LayerState =
     raid?.isActive && roles.some(({ isLost }) => isLost)
       ? { state: raid.disks === null ? 'failed' : 'degraded' }
@@ -86,11 +86,12 @@ async function arrayChain(name: string, members: ReadonlyMap<string, Chain>, { s
   );
 }
 
-function arrayState(raid: ReturnType<typeof parseMdstat>[number] | undefined): LayerState {
+function arrayState(raid: Raid | undefined): LayerState {
   if (raid === undefined) return { state: 'unknown', why: '/proc/mdstat does not list it' };
   if (!raid.isActive) return { state: 'failed' };
   const progressRatio = raid.progressRatio ?? undefined;
   if ((raid.working ?? 0) < (raid.disks ?? 0))
     return raid.action === 'recovery' ? { state: 'rebuilding', progressRatio } : { state: 'degraded' };
-  return raid.action === null || raid.action === 'check' ? { state: 'online' } : { state: 'syncing', progressRatio };
+  const isScrub = raid.action === 'check' || raid.action === 'repair';
+  return raid.action === null || isScrub ? { state: 'online' } : { state: 'syncing', progressRatio };
 }

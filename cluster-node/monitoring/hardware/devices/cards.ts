@@ -5,6 +5,9 @@ import { inTurn, type KernelRoots, kernelNames, kernelText } from '../../metrics
 
 const IFF_UP = 1;
 const MOST_CARDS = 64;
+/** Bits of an LACP port state (include/uapi/linux/if_bonding.h). */
+const LACP_SYNCHRONIZED = 0x08;
+const LACP_DEFAULTED = 0x40;
 
 export async function readCards({ sys }: KernelRoots): Promise<Card[]> {
   const read = (path: string) => kernelText(`${sys}/class/net/${path}`);
@@ -24,6 +27,27 @@ export async function readCards({ sys }: KernelRoots): Promise<Card[]> {
     const speed = reported > 0 ? reported : null;
     const errors =
       Number(await read(`${name}/statistics/rx_errors`)) + Number(await read(`${name}/statistics/tx_errors`));
-    return { name, link: isUp ? 'up' : 'down', bond, speed, bestSpeed: speed, errors };
+    const card = { name, bond, speed, bestSpeed: speed, errors };
+    if (isUp && bond && (await isOutsideAggregator(name, bond, read)))
+      return { ...card, link: 'down', isOutsideAggregator: true };
+    return { ...card, link: isUp ? 'up' : 'down' };
   });
+}
+
+async function isOutsideAggregator(
+  leg: string,
+  bond: string,
+  read: (path: string) => Promise<string>,
+): Promise<boolean> {
+  // The file is empty unless the bond's mode is 802.3ad.
+  const active = await read(`${bond}/bonding/ad_aggregator`);
+  if (active === '') return false;
+  const [own, actor, partner] = await inTurn(
+    ['ad_aggregator_id', 'ad_actor_oper_port_state', 'ad_partner_oper_port_state'],
+    (file) => read(`${leg}/bonding_slave/${file}`),
+  );
+  if (own && own !== active) return true;
+  // If the switch does not speak LACP, the bond still uses one leg, whose partner state is only a default.
+  if (!partner || Number(actor) & LACP_DEFAULTED) return false;
+  return (Number(partner) & LACP_SYNCHRONIZED) === 0;
 }

@@ -110,6 +110,42 @@ it("calls a controller's volume unknown, and nothing missing where the kernel sh
   expect(await states((text) => text.replaceAll(/^\/sys.*\n/gm, ''))).toEqual(['unknown']);
 });
 
+it.each([
+  ['Dell BOSS-N1', 'unknown'],
+  ['HPE NS204i-u Gen11 Boot Controller', 'unknown'],
+  ['MR416i-p Gen10+', 'unknown'],
+  ['MR216i-o Gen11', 'unknown'],
+  ['ThinkSystem M.2', 'unknown'],
+  ['Dell Ent NVMe CM6 RI 1.92TB', 'online'],
+  ['MR000480GXBGH', 'online'],
+])('a disk of the model %s is %s', async (model, state) => {
+  const { layers } = await after(kernel('lvm-sound', (text) => text.replaceAll('QEMU HARDDISK', model)));
+  expect(layers.at(-1)?.state).toBe(state);
+});
+
+it.each([
+  ['md-sound', 'resync=DELAYED', 'check', 'online'],
+  ['md-sound', 'resync =  1.0%', 'repair', 'online'],
+  ['md-sound', 'resync=DELAYED', 'resync', 'syncing'],
+  ['md-sound', 'resync=PENDING', 'idle', 'syncing'],
+  ['md-pulled', 'resync=DELAYED', 'check', 'degraded'],
+  ['md-pulled', 'check =  1.0%', 'check', 'degraded'],
+  ['md-pulled', 'resync=DELAYED', 'recover', 'rebuilding'],
+])('%s with "%s" and the action %s is %s', async (name, line, action, state) => {
+  const added = `U]\n/proc/mdstat:      \t${line}\n/sys/class/block/md0/md/sync_action:${action}\n`;
+  const { layers } = await after(kernel(name, (text) => text.replace('U]\n', added)));
+  expect(layers.find(({ kind }) => kind === 'md')?.state).toBe(state);
+});
+
+it('reports the data errors of a pool, and does not call a pool online without having looked for them', async () => {
+  const damaged: Edit = (text) => text.replace('No known data errors', "3 data errors, use '-v' for a list");
+  expect(await said(kernel('zfs-sound', damaged))).toMatch(
+    /^bad ZFS pool tank: .*corrupted\. ZFS reports 3 data errors\.$/,
+  );
+  expect(await said(kernel('zfs-pulled', damaged))).toMatch(/degraded\. ZFS reports 3 data errors\./);
+  expect((await after(kernel('zfs-sound', withoutTools))).layers[1]?.state).toBe('unknown');
+});
+
 it('misses a path that multipathd has dropped', async () => {
   const [sound, pulled] = [kernel('multipath-sound'), kernel('multipath-pulled')];
   expect(await said(sound, pulled, pulled)).toMatch(/^bad multipath device mpatha: .*degraded/);
@@ -140,6 +176,30 @@ describe('network cards', () => {
     expect(networkReasons((await after(kernel('bond-pulled'))).cards)).toMatchObject([
       { level: 'bad', subject: 'bond bond0', text: 'It has 1 of its 2 links: eth1 has no link.' },
     ]);
+  });
+
+  it.each([
+    ['in the active aggregator', ['1', '1', '61', '61'], false],
+    ['in another aggregator', ['1', '2', '69', '1'], true],
+    ['in no aggregator', ['0', 'N/A', 'N/A', 'N/A'], true],
+    ['that the switch has suspended', ['1', '1', '13', '5'], true],
+    ['in use at a switch without LACP', ['1', '1', '77', '1'], false],
+    ['of an active-backup bond', ['', 'N/A', 'N/A', 'N/A'], false],
+  ])('judges a leg %s', async (_, [active, own, actor, partner], isLost) => {
+    const files = [
+      `bond0/bonding/ad_aggregator:${active}`,
+      'eth1/carrier:1',
+      'eth1/bonding_slave/mii_status:up',
+      `eth1/bonding_slave/ad_aggregator_id:${own}`,
+      `eth1/bonding_slave/ad_actor_oper_port_state:${actor}`,
+      `eth1/bonding_slave/ad_partner_oper_port_state:${partner}`,
+    ].map((line) => `/sys/class/net/${line}\n`);
+    const edit: Edit = (text) => text.replaceAll(/^.*(net\/eth1\/|\/ad_).*\n/gm, '') + files.join('');
+    const devices = await after(kernel('bond-pulled', edit));
+    expect(networkReasons(devices.cards).map(({ text }) => text)).toEqual(
+      isLost ? ['It has 1 of its 2 links: eth1 is outside the active LACP aggregator.'] : [],
+    );
+    expect(networkReasons(withMemory(devices, accepted(devices), 0).cards)).toEqual([]);
   });
 
   it('ends the finding for a cable whose absence was accepted', async () => {

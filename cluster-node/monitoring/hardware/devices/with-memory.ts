@@ -96,5 +96,10 @@ function withLostLegs(now: readonly Card[], before: readonly Card[]): Card[] {
     return then.length > legs.length ? then.filter((card) => !legs.some(({ name }) => name === card.name)) : [];
   });
   const others = now.filter((card) => !lost.some(({ name }) => name === card.name));
-  return [...others, ...lost.map((card): Card => ({ ...card, link: 'missing', speed: null, burst: undefined }))];
+  return [
+    ...others,
+    ...lost.map(
+      (card): Card => ({ ...card, link: 'missing', speed: null, burst: undefined, isOutsideAggregator: undefined }),
+    ),
+  ];
 }

@@ -22,8 +22,14 @@ export async function poolChain(mount: Mount, sources: Sources): Promise<Chain> 
       ? await chainsOf(rows.slice(1), sources)
       : await inTurn(await devicesOfMount(mount, sources), (device) => blockChain(device, sources));
   const word = /^ state: (\w+)/m.exec(status)?.[1] ?? (await kernelText(`${sources.proc}/spl/kstat/zfs/${name}/state`));
-  const pool = { kind: 'pool', name } as const;
-  if (word === '') return chainOf({ ...pool, state: 'unknown', why: '`zpool status` gave no answer' }, members);
+  // A pool with permanent errors stays ONLINE, and its counters are zero again after an import or `zpool clear`.
+  const dataErrors = /^errors: (\d+) data error/m.exec(status)?.[1];
+  const detail = dataErrors && `${dataErrors} data ${dataErrors === '1' ? 'error' : 'errors'}`;
+  const pool = { kind: 'pool', name, ...(detail && { detail }) } as const;
+  const isOnline = word === 'ONLINE' && !members.some(lacksDrive);
+  if (isOnline && dataErrors) return chainOf({ ...pool, state: 'corrupt' }, members);
+  if (word === '' || (isOnline && status === ''))
+    return chainOf({ ...pool, state: 'unknown', why: '`zpool status` gave no answer' }, members);
   const state =
     word === 'ONLINE' && members.some(lacksDrive)
       ? 'degraded'

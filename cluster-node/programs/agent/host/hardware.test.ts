@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { drivesSchema, hardwareSchema } from '../../../shared/contract/host/hardware.ts';
 import { parseDrive } from '../../../shared/formats/smartctl.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
@@ -271,4 +271,29 @@ describe('what is read seldom', () => {
     now = 1000;
     expect([reader.news, reads]).toEqual([null, 2]);
   });
+});
+
+it.each([
+  ['sda/device', 'platform/host0/session1/target0:0:0/0:0:0:1', true],
+  ['sda/device', 'pci0000:00/host5/rport-5:0-0/target5:0:0/5:0:0:0', true],
+  ['nvme0n1/device/nvme0', 'virtual/nvme-fabrics/ctl/nvme0', true],
+  ['nvme0n1/device/nvme0', 'pci0000:00/nvme/nvme0', undefined],
+  ['sda/device', 'pci0000:00/host0/port-0:0/end_device-0:0/target0:0:0/0:0:0:0', undefined],
+])('tells whether %s at %s is external', async (link, target, isExternal) => {
+  const sys = mkdtempSync(join(tmpdir(), 'synod-sys-'));
+  onTestFinished(() => rmSync(sys, { recursive: true }));
+  for (const path of [target, dirname(`block/${link}`)]) mkdirSync(join(sys, path), { recursive: true });
+  symlinkSync(join(sys, target), join(sys, 'block', link));
+  const { found } = await readDrives({
+    run: () => Promise.resolve(capture('smart-nvme.json')),
+    disks: () => disksIn(sys),
+    controllers: () => Promise.resolve([]),
+    nowMs: () => 0,
+  });
+  expect(found.map((drive) => drive.isExternal)).toEqual([isExternal]);
+});
+
+it("queries each of HPE's controller families in its own way", () => {
+  const models = ['MR416i-p Gen11', 'LOGICAL VOLUME', 'NS204i-u Gen11 Boot Controller'];
+  expect(models.map((model) => typesBehind('HPE', model)[0])).toEqual(['megaraid,0', 'cciss,0', undefined]);
 });

@@ -26,6 +26,8 @@ export const layerStates = {
   errors: { level: 'warn', text: 'online, with errors' },
   rebuilding: { level: 'bad', text: 'being rebuilt' },
   degraded: { level: 'bad', text: 'degraded' },
+  /** It has errors that its redundancy could not repair. */
+  corrupt: { level: 'bad', text: 'corrupted' },
   readOnly: { level: 'bad', text: 'read-only' },
   failed: { level: 'bad', text: 'failed' },
   missing: { level: 'bad', text: 'missing' },
@@ -40,7 +42,7 @@ const layerSchema = z.object({
   name: z.string(),
   /** As the kernel sees it. SMART is judged separately. */
   state: keyOf(layerStates).catch('unknown'),
-  /** A RAID level, or a drive's model. */
+  /** A RAID level, a drive's model, or a pool's number of data errors. */
   detail: z.string().optional(),
   serial: z.string().optional(),
   progressRatio: z.number().optional(),
@@ -54,6 +56,8 @@ const cardSchema = z.object({
   /** `missing`: its bond had it before. `unused`: it is down, and an operator has accepted that. */
   link: z.enum(['up', 'down', 'missing', 'unused']),
   bond: z.string().optional(),
+  /** It counts as down although it has a carrier, because LACP does not let it carry traffic. */
+  isOutsideAggregator: z.boolean().optional(),
   /** In Mbit/s: now, and the highest that the node has seen. null: the card does not say. */
   speed: z.number().nullable(),
   bestSpeed: z.number().nullable(),

@@ -36,11 +36,19 @@ export const raidSchema = z.object({
   /** Number of disks that the array should have; null: an array without redundancy does not count them. */
   disks: z.number().int().nullable(),
   working: z.number().int().nullable(),
-  /** "recovery", "resync", "check", "reshape"; null: nothing is being done. */
+  /** "recovery", "resync", "check", "repair", "reshape"; null: nothing is being done. */
   action: z.string().nullable(),
   /** Progress of the action, in [0, 1]; null: it waits, or there is none. */
   progressRatio: z.number().min(0).max(1).nullable(),
 });
+export type Raid = z.infer<typeof raidSchema>;
+
+/** Only a recovery restores redundancy. An array that is checked or resynchronised stays degraded. */
+export function raidLevel({ isActive, disks, working, action }: Raid): 'ok' | 'warn' | 'bad' {
+  if (!isActive) return 'bad';
+  if (disks === null || working === null || working >= disks) return 'ok';
+  return action === 'recovery' ? 'warn' : 'bad';
+}
 
 export const hardwareSchema = z.object({
   temperatures: section(temperatureSchema),
@@ -81,6 +89,8 @@ export const driveSchema = z.object({
   unknown: z.string().nullable(),
   /** The drive is there, but could not be asked. */
   obstacle: z.enum(['needsRoot', 'asleep']).optional().catch(undefined),
+  /** It is attached through iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
+  isExternal: z.boolean().optional(),
 });
 export type Drive = z.infer<typeof driveSchema>;
 
