@@ -9,7 +9,7 @@ import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { askSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
-import { launchRelease, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
+import { launchRelease, programId, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
 import { appendSupervisorLine, lineInWords, openLog } from '../supervisor/node-log.ts';
 import {
   currentBootId,
@@ -100,7 +100,7 @@ function isFailing({ state, isFailing }: SupervisorStatus): boolean {
 
 async function startNode(folder: SupervisedFolder): Promise<ServiceState> {
   const status = await askIfThere(folder, 'status', limitMs.answer);
-  if (status && isFailing(status)) await askSupervisor(folder.supervisorSocket, 'restart', limitMs.stop);
+  if (status && isFailing(status)) return restartNode(folder);
   return waitUntilAnswering(folder, status ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
@@ -112,8 +112,51 @@ async function runsBesideUnit({ userUnit, nodeDir }: SupervisedFolder): Promise<
 
 async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
   if (await runsBesideUnit(folder)) await stopNode(folder);
+  await endOutdatedSupervisor(folder);
+  await superviseOrphan(folder);
   const restarted = await askIfThere(folder, 'restart', limitMs.stop);
   return waitUntilAnswering(folder, restarted ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
+}
+
+/**
+ * Ends a supervisor that runs another release or runtime than the node is about to. SIGKILL leaves the node running, so
+ * the node stays up if this agent loses its session before the next supervisor has taken over.
+ */
+async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
+  const status = await askIfThere(folder, 'status', limitMs.answer);
+  if (status === null || status.state === 'stopping') return;
+  const wanted = programId(readLaunch(folder.nodeDir));
+  const supervisor = identify(status.supervisorPid);
+  if (wanted === undefined || wanted === status.programId || supervisor === null) return;
+  appendSupervisorLine(folder.logPath, 'info', `replacing the supervisor with ${wanted}`);
+  signalProcess(supervisor, 'SIGKILL');
+  // Its socket and its lock stay open until its last thread has ended.
+  const deadline = performance.now() + limitMs.stop;
+  for (;;) {
+    const answer = await askIfThere(folder, 'status', limitMs.answerInSample).catch(() => status);
+    if (answer?.supervisorPid !== supervisor.pid) return;
+    if (performance.now() > deadline)
+      throw failCall(
+        'timeout',
+        `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not end`,
+        'restart the node again',
+      );
+    await pause(POLL_MS);
+  }
+}
+
+/** Starts a supervisor for a node that runs without one, and waits until it has adopted the node. */
+async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
+  if ((await askIfThere(folder, 'status', limitMs.answer)) || !(await findNode(folder.nodeDir))) return;
+  const whyNoSupervisor = await startSupervisor(folder);
+  const deadline = performance.now() + limitMs.start;
+  while (!(await askIfThere(folder, 'status', limitMs.answerInSample).catch(lateAsUnknown))) {
+    const why = whyNoSupervisor();
+    if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
+    if (performance.now() > deadline)
+      throw await startFailure(folder, 'its new supervisor does not answer', { kind: 'timeout' });
+    await pause(POLL_MS);
+  }
 }
 
 /** Returns a function that says why the supervisor could not be started, or null while no failure is known. */

@@ -16,6 +16,8 @@ export const SOCKET_PATH_MAX_BYTES = 100;
 
 export const supervisorStatusSchema = z.object({
   supervisorPid: z.number().int(),
+  /** The `programId` of the supervisor itself. Releases before 0.5.0 do not report it. */
+  programId: z.string().optional(),
   state: z.enum(['running', 'restarting', 'failed', 'stopping']),
   node: processIdentitySchema.nullable(),
   restarts: z.number().int().min(0),

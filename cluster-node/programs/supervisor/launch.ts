@@ -1,6 +1,6 @@
 /** Reads from a node's folder which program to start, and with which arguments. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
@@ -17,6 +17,15 @@ export function readLaunch(nodeDir: string): Launch {
   } catch (cause) {
     const why = cause instanceof z.ZodError ? z.prettifyError(cause) : String(cause);
     throw failCall('failed', `${path} does not say what to start: ${why}`, 'provision the node again');
+  }
+}
+
+/** Identifies a runtime and a release, also if they are reached through links. Undefined if either is missing. */
+export function programId({ runtime, release }: Launch): string | undefined {
+  try {
+    return `${realpathSync(runtime)} ${realpathSync(release)}`;
+  } catch {
+    return undefined;
   }
 }
 

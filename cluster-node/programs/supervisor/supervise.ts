@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { takeFileLock } from '../../storage/file-lock.ts';
 import { assertSocketPath, serveControl } from './control.ts';
+import { programId } from './launch.ts';
 import { NodeKeeper } from './node-keeper.ts';
 import { appendSupervisorLine, defaultLogBounds, turnLogOver } from './node-log.ts';
 import { endAbandonedPause } from './pause-note.ts';
@@ -64,6 +65,8 @@ function recordSelf(nodeDir: string): void {
 }
 
 async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: NodeKeeper): Promise<void> {
+  // An upgrade changes the links, so they are resolved now.
+  const ownProgram = programId({ runtime: process.execPath, release: process.argv[1] ?? '' });
   const stopped = Promise.withResolvers<void>();
   const stop = async () => {
     await keeper.stop();
@@ -76,7 +79,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   // We hold the lock, so an existing socket file belongs to a dead supervisor.
   rmSync(socketPath, { force: true });
   const control = await serveControl(socketPath, {
-    status: () => keeper.status(),
+    status: () => ({ ...keeper.status(), programId: ownProgram }),
     restart: () => keeper.restart(),
     kill: () => ({ killedPid: keeper.kill() }),
     stop,

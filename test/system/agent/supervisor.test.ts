@@ -1,7 +1,7 @@
 /** Agent and supervisor as real processes; the node is the stand-in of test/fixtures, which has only the admin socket. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -50,6 +50,34 @@ it('starts, restarts and stops a node, and leaves nothing running', async () => 
   expect(await agent.call('stop', { nodeId })).toMatchObject({ state: 'stopped' });
   await until('a sample without the node', () => agent.latest(nodeId)?.service.state === 'stopped');
   expect(agent.latest(nodeId)?.node).toBeNull();
+});
+
+function upgradeTo(release: string): void {
+  writeFileSync(join(home.nodeDir(nodeId), nodeLayout.launch), JSON.stringify({ runtime: process.execPath, release }));
+}
+
+it('replaces the supervisor at the restart of an upgrade, and at no other', async () => {
+  await agent.call('start', { nodeId });
+  const release = join(home.path, 'next.mjs');
+  copyFileSync(standInRelease, release);
+  upgradeTo(release);
+  await agent.call('restart', { nodeId });
+  const releases = home.processes().map((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[1]);
+  expect(releases).toEqual([release, release]);
+  const supervisor = home.recorded(nodeId, 'supervisor');
+  await agent.call('restart', { nodeId });
+  expect(home.processes('supervise')).toEqual([supervisor.pid]);
+});
+
+it('keeps the node running if the supervisor of an upgrade cannot start, and restarts it at the next attempt', async () => {
+  const { pid } = await agent.call('start', { nodeId });
+  const release = join(home.path, 'broken.cjs');
+  writeFileSync(release, 'process.exit(1)');
+  upgradeTo(release);
+  await expect(agent.call('restart', { nodeId })).rejects.toThrow('the supervisor ended with exit code 1');
+  expect(home.processes()).toEqual([pid]);
+  upgradeTo(standInRelease);
+  expect((await agent.call('restart', { nodeId })).pid).not.toBe(pid);
 });
 
 it('passes the environment on to supervisor and node, but no secrets', async () => {
