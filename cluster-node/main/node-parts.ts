@@ -7,6 +7,7 @@ import type { Recorder } from '../monitoring/recorder/recorder.ts';
 import type { DutiesWatch } from '../server/birth/duties-watch.ts';
 import type { LoadedConfig } from '../server/birth/load-config.ts';
 import type { RecoveredNode } from '../server/birth/recover.ts';
+import type { RevisionAges } from '../server/clients/revision-ages.ts';
 import type { Alarms } from '../server/events/alarms.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
 import type { EventLog } from '../server/events/event-log.ts';
@@ -37,6 +38,7 @@ export interface NodeParts {
   readonly disks: KnownDisks;
   readonly largeWrites: LargeWrites;
   readonly logNotes: LogNotes;
+  readonly revisionAges: RevisionAges;
   readonly duties: DutiesWatch;
   readonly hello: Hello;
   readonly meters: NodeMeters;

@@ -3,12 +3,14 @@
  * admin socket answers early on, with the start's progress.
  */
 import { EventEmitter } from 'node:events';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { createAdminServer } from '../server/api/admin.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
+import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { storageTools } from '../monitoring/hardware/devices/storage-tools.ts';
 import { KERNEL } from '../monitoring/metrics/kernel-files.ts';
 import { SynodNode } from './node.ts';
@@ -18,6 +20,7 @@ import type { NodeParts } from './node-parts.ts';
 import { helloOf } from '../server/peer/codec.ts';
 import { Recorder } from '../monitoring/recorder/recorder.ts';
 import { DutiesWatch } from '../server/birth/duties-watch.ts';
+import { revisionAgesFile } from '../server/clients/revision-ages.ts';
 import { AddressWatch } from '../server/events/address-watch.ts';
 import { Alarms } from '../server/events/alarms.ts';
 import type { DiskEvents } from '../server/events/disk-events.ts';
@@ -130,7 +133,13 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       keptPath: loaded.devicesPath,
       sources: { ...KERNEL, ask: storageTools() },
     };
-    node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, devices, recorder, logger }) });
+    const revisionAges = revisionAgesFile({
+      path: join(dirname(birthPath), nodeLayout.compaction),
+      generationId: generationIdOf(config),
+      nowUnixMs: Date.now,
+      logger,
+    });
+    node = new SynodNode({ ...parts, revisionAges, host: new HostWatch({ ...drives, devices, recorder, logger }) });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;
@@ -177,7 +186,7 @@ async function prepare(
   first: FirstParts,
   hooks: ProcessHooks,
   progress: (doing: string) => void,
-): Promise<Omit<NodeParts, 'host'>> {
+): Promise<Omit<NodeParts, 'host' | 'revisionAges'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
   const { onEntryDamaged, onTicked, downtime } = hooks;

@@ -1,10 +1,14 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { AutoCompactor } from './auto-compactor.ts';
+import { revisionAgesFile } from './revision-ages.ts';
 
 /** A node that makes one revision a second. */
 function nodeWith(rule: AutoCompaction) {
@@ -18,9 +22,29 @@ function nodeWith(rule: AutoCompaction) {
     node.proposals++;
     return node.hasQuorum ? Promise.resolve(apply(operation)) : Promise.reject(new Error('no quorum'));
   };
-  const compactor = new AutoCompactor({ machine, propose }, rule);
+  const directory = mkdtempSync(join(tmpdir(), 'synod-compaction-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, 'compaction.json');
   let nowMs = 0;
+  let startedAtUnixMs = 1e12;
+  let saving = Promise.resolve();
+  const start = (generationId: string) => {
+    const file = revisionAgesFile({
+      path,
+      generationId,
+      nowUnixMs: () => startedAtUnixMs + nowMs,
+      logger: { warn: () => undefined },
+    });
+    return new AutoCompactor({ machine, propose }, rule, { ...file, save: (ages) => (saving = file.save(ages)) });
+  };
+  let compactor = start('first');
   const node = {
+    path,
+    restart({ clockStepMs = 0, generationId = 'first' } = {}) {
+      startedAtUnixMs += nowMs + clockStepMs;
+      nowMs = 0;
+      compactor = start(generationId);
+    },
     leads: true,
     hasQuorum: true,
     isWritten: true,
@@ -31,7 +55,7 @@ function nodeWith(rule: AutoCompaction) {
       for (let second = 0; second < seconds; second++, nowMs += 1000) {
         if (node.isWritten) apply({ kind: 'put', request: PutRequest.fromPartial({ key: Buffer.from('key') }) });
         compactor.tick(nowMs, () => node.leads);
-        await nextTurn();
+        await Promise.all([nextTurn(), saving]);
         kept.push(machine.revision - Math.max(1, machine.history.compactedUpTo));
       }
       return kept;
@@ -40,10 +64,8 @@ function nodeWith(rule: AutoCompaction) {
   return node;
 }
 
-const rules: AutoCompaction[] = [
-  { mode: 'periodic', retentionMs: 100_000 },
-  { mode: 'revision', revisions: 100 },
-];
+const periodic: AutoCompaction = { mode: 'periodic', retentionMs: 100_000 };
+const rules: AutoCompaction[] = [periodic, { mode: 'revision', revisions: 100 }];
 
 test.for(rules)('$mode: keeps what was asked for, and at most a tenth more', async (rule) => {
   const node = nodeWith(rule);
@@ -72,4 +94,36 @@ test.for(rules)('$mode: an idle cluster gets no log entries', async (rule) => {
   node.proposals = 0;
   await node.run(300);
   expect(node.proposals).toBe(0);
+});
+
+test.for([3, 37])('keeps its schedule when the node restarts every %i s', async (seconds) => {
+  const node = nodeWith(periodic);
+  const kept: number[] = [];
+  while (kept.length < 200) {
+    kept.push(...(await node.run(seconds)));
+    node.restart();
+  }
+  expect([Math.min(...kept.slice(100)), Math.max(...kept)]).toEqual([100, 109]);
+});
+
+test.for([
+  [1e11, 95],
+  [-1e11, 105],
+] as const)(
+  'a clock that steps by %i ms during a restart moves the schedule by less than a step',
+  async ([clockStepMs, kept]) => {
+    const node = nodeWith(periodic);
+    await node.run(55);
+    node.restart({ clockStepMs });
+    const after = await node.run(90);
+    expect(Math.min(...after.slice(60))).toBe(kept);
+  },
+);
+
+test.for(['a restore', 'damage to its file'])('starts over after %s', async (event) => {
+  const node = nodeWith(periodic);
+  await node.run(90);
+  if (event !== 'a restore') writeFileSync(node.path, '{');
+  node.restart(event === 'a restore' ? { generationId: 'second' } : {});
+  expect((await node.run(101)).slice(-2)).toEqual([190, 100]);
 });

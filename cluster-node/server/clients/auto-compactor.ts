@@ -1,10 +1,11 @@
 /**
  * Compacts the history without a client: the leader proposes an ordinary compaction. Every node notes when it had
- * which revision, so a new leader continues the schedule. A node applies a revision only after it was made, so delays
- * and restarts can only keep more history than was asked for.
+ * which revision, and stores that, so the schedule survives failovers and restarts. A node applies a revision only
+ * after it was made, so delays can only keep more history than was asked for.
  */
 import type { NodePort } from '../api/port.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { RevisionAges } from './revision-ages.ts';
 
 const CHECK_MS = 1000;
 const PROPOSAL_MS = 5000;
@@ -16,12 +17,14 @@ type Port = Pick<NodePort, 'machine' | 'propose'>;
 export class AutoCompactor {
   readonly #port: Port;
   readonly #rule: AutoCompaction;
+  readonly #ages: RevisionAges | undefined;
   /** Oldest first. */
   readonly #noted: { readonly atMs: number; readonly revision: number }[] = [];
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #isProposing = false;
 
-  constructor(port: Port, rule: AutoCompaction) {
+  constructor(port: Port, rule: AutoCompaction, ages?: RevisionAges) {
+    this.#ages = ages;
     this.#port = port;
     this.#rule = rule;
   }
@@ -49,9 +52,16 @@ export class AutoCompactor {
 
   #dueByAge(retentionMs: number, nowMs: number): number | null {
     const noted = this.#noted;
+    const stepMs = retentionMs * STEP_RATIO;
+    // A running node saves at every step. Any time beyond that is downtime or a wrong clock, and must not cost history.
+    if (noted.length === 0)
+      for (const { revision, ageMs } of this.#ages?.load(stepMs) ?? []) noted.push({ atMs: nowMs - ageMs, revision });
     const last = noted.at(-1);
-    if (last === undefined || nowMs - last.atMs >= retentionMs * STEP_RATIO)
+    if (last === undefined || nowMs - last.atMs >= stepMs) {
       noted.push({ atMs: nowMs, revision: this.#port.machine.revision });
+      if (this.#port.machine.revision > this.#oldestRevision)
+        void this.#ages?.save(noted.map(({ atMs, revision }) => ({ revision, ageMs: nowMs - atMs })));
+    }
     const due = noted.findLast(({ atMs }) => nowMs - atMs >= retentionMs);
     if (due === undefined) return null;
     noted.splice(0, noted.indexOf(due));

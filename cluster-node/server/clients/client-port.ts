@@ -28,6 +28,7 @@ import { ThreadedPasswords } from './passwords.ts';
 import type { PendingCalls } from './pending.ts';
 import type { MemoryWatch } from '../telemetry/memory-watch.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import type { RevisionAges } from './revision-ages.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
 import { Stamper } from './stamper.ts';
@@ -70,6 +71,8 @@ export interface ClientPortParts {
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Alarms;
   readonly memberChanges: MemberChanges;
+  /** Without it, periodic compaction starts over at each restart. */
+  readonly revisionAges?: RevisionAges;
   /** What only the metrics need. */
   readonly metricSources: () => Pick<MetricSources, 'host' | 'probes'> & { loaded: Pick<LoadedConfig, 'certificates'> };
 }
@@ -109,7 +112,7 @@ export class ClientPort implements NodePort {
       nowUnixMs: () => Date.now(),
     });
     const { autoCompaction } = parts.config;
-    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction);
+    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction, parts.revisionAges);
     this.watches = new Watches({
       history: () => this.machine.history,
       nowMs: () => performance.now(),

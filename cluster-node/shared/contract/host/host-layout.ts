@@ -59,6 +59,8 @@ export const nodeLayout = {
   drives: 'drives.json',
   /** What the data lay on at the last reading, and the network cards. It is next to `birth` in both places. */
   devices: 'devices.json',
+  /** The ages of revisions, for periodic compaction. It is next to `birth` in both places. */
+  compaction: 'compaction.json',
   /** What V8 compiled at an earlier start. It is next to `birth` in both places. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',
