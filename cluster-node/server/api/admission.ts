@@ -30,7 +30,7 @@ export function admission(texts: TlsTexts, onRefused: OnRefused): (socket: TLSSo
   };
 }
 
-function parsedTrust({ ca, trust: { revoked, clientCas } = NO_TRUST }: TlsTexts) {
+export function parsedTrust({ ca, trust: { revoked, clientCas } = NO_TRUST }: TlsTexts) {
   return { revoked, own: certificatesIn(ca), clientCas: certificatesIn(clientCas.join('')) };
 }
 

@@ -24,6 +24,7 @@ import { authMethods } from './auth-service.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { countCalls } from './call-counting.ts';
 import { callersOn, needsLeader } from './caller.ts';
+import { watchExpiry } from './certificate-expiry.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
 import { serveGrpc } from './grpc-server.ts';
@@ -188,6 +189,7 @@ export function createClientServer(
   const onHttp1 = (socket: Socket) => plain.serveSocket(socket);
   const filter = new ClientFilter();
   const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
+  if (tlsTexts) server.on('secureConnection', watchExpiry(tlsTexts, meter.certificates));
   const newcomers = new Newcomers(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,

@@ -66,6 +66,7 @@ export class ServingWatch {
     const { clients } = this.#parts.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
     const lockedOut = clients.lockouts.read(clients.nowMs());
+    const expiringCertificates = clients.certificates.expiring();
     const refusal = refusalIn(counted, this.#lookedAtMs - this.#changed.atMs);
     // A node that has just started knows nobody. Only an empty store then shows that nobody was served before.
     const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
@@ -78,6 +79,7 @@ export class ServingWatch {
       refusesPuts: stops(this.#parts.alarms.list(), 'puts'),
       stalledMs: this.#stall.stalledMs,
       ...(lockedOut.length > 0 && { lockedOut }),
+      ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...clients.writes.read(clients.nowMs()),
     };
   }

@@ -3,6 +3,7 @@ import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
 import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
+import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
@@ -254,6 +255,27 @@ export const warnings = {
     incident: ['certificates', 'warn'],
     diagnosis: ['certificatesExpiring', 'warn'],
   },
+  clientCertificateExpiring: {
+    rule: (now) =>
+      presentedIn(now)
+        .filter(({ isDue }) => isDue)
+        .map((one) => ({ ...quoted(expiryOf(one, now)), part: one.name })),
+    health: 'warn',
+    says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
+    advice: () =>
+      "Renew it where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates renews those that Synod issued.",
+    incident: ['certificates', 'warn'],
+    formerly: 'certificatesExpiring',
+    diagnosis: ['certificatesExpiring', 'warn'],
+  },
+  clientCertificateShortLived: {
+    rule: ofCluster((now) => {
+      const first = presentedIn(now).find(({ isDue }) => !isDue);
+      return first && quoted(`${expiryOf(first, now)} It is short-lived, so automatic renewal is assumed.`);
+    }),
+    health: 'note',
+    says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
+  },
   clientRevoked: {
     rule: ofCluster(({ nodes }) => {
       const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
@@ -271,6 +293,16 @@ function ofBackups(condition: BackupTrouble['condition']) {
       found?.condition === condition && said(`${found.text} ${found.nextStep}`, quoted(found.text).text[1]),
   );
   return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
+}
+
+function presentedIn({ nodes }: Situation): ExpiringCertificate[] {
+  return mostUrgent(nodes.flatMap(({ report }) => report?.serving?.expiringCertificates ?? []));
+}
+
+function expiryOf({ name, address, serial, expiresAtUnixMs, isOfCa }: ExpiringCertificate, now: Situation): string {
+  const certificate = `certificate of ${name} at ${address} (serial number ${serial})`;
+  const verb = expiresAtUnixMs > now.atUnixMs ? 'expires' : 'expired';
+  return `${isOfCa ? 'A CA in the chain of the' : 'The'} ${certificate} ${verb} on ${timeOf(expiresAtUnixMs)}.`;
 }
 
 function workingIn({ quorum }: Situation): number {

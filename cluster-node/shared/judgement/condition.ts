@@ -72,7 +72,13 @@ export interface Condition {
   /** Its released kind and level in incidents and alerts. Missing: it opens none. */
   readonly incident?: readonly [IncidentKind, Level];
   /** Nodes of earlier releases drop an alert whose condition they do not know, so it travels under this name. */
-  readonly formerly?: 'alarm' | 'alarmStopsVotes' | 'alarmStopsPuts' | 'nodeCutOff' | 'nodeFrozen';
+  readonly formerly?:
+    | 'certificatesExpiring'
+    | 'alarm'
+    | 'alarmStopsVotes'
+    | 'alarmStopsPuts'
+    | 'nodeCutOff'
+    | 'nodeFrozen';
   /** Its released kind and level among the diagnoses of a status. Missing: it is an effect of others, or a note. */
   readonly diagnosis?: readonly [DiagnosisKind, Level];
   /**

@@ -49,6 +49,12 @@ const electing = { believedLeader: 0 };
 const under = (kind: AlarmKind, votes = true) => ({ alarms: [{ kind, text: 'it hurts' }], votes });
 const serving = (changes: Partial<ServingReport>) => ({ serving: { ...quiet, ...changes } });
 const full = { ...under('memoryShort'), ...serving({ refusesPuts: true }) };
+const presenting = (isDue: boolean) =>
+  serving({
+    expiringCertificates: [
+      { name: 'shop', address: '10.0.0.9', serial: '1F', expiresAtUnixMs: NOW + 1000, isOfCa: false, isDue },
+    ],
+  });
 const lockedOut = (failure: 'expired' | 'revoked') => serving({ lockedOut: [{ client: 'shop at 10.0.0.9', failure }] });
 const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
   backupTrouble: { condition, text: 'It fails.', nextStep: 'Mend it.' },
@@ -150,6 +156,11 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     'warn Fine, but the cluster has certificates that expire soon.',
     { certificatesExpireAtUnixMs: NOW + RENEW_CERTIFICATES_BEFORE_MS },
   ],
+  clientCertificateExpiring: [
+    [presenting(true)],
+    'warn Fine, but the cluster has a client whose certificate needs renewal.',
+  ],
+  clientCertificateShortLived: [[presenting(false)], 'ok Fine.'],
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 

@@ -71,6 +71,16 @@ const expiring = (expireAtUnixMs: number): Example => ({
   known: () => ({ certificatesExpireAtUnixMs: expireAtUnixMs }),
   gaps: { record: LASTS },
 });
+const presenting = (isDue: boolean): Example => ({
+  nodes: [
+    serving({
+      expiringCertificates: [
+        { name: 'shop', address: '10.0.0.9', serial: '1F', expiresAtUnixMs: NOW + 1000, isOfCa: false, isDue },
+      ],
+    }),
+  ],
+  gaps: { record: LASTS },
+});
 const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
   nodes: [
     says({
@@ -173,6 +183,8 @@ const examples: Record<ConditionName, Example> = {
   backupFailed: backup('backupFailed'),
   backupOverdue: backup('backupOverdue'),
   certificatesExpiring: expiring(NOW + 1000),
+  clientCertificateExpiring: presenting(true),
+  clientCertificateShortLived: presenting(false),
   clientRevoked: lockedOut('revoked'),
 };
 

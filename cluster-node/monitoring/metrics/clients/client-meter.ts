@@ -27,6 +27,7 @@ import { Standing, UsageCounter } from './counter.ts';
 import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WriteWatch } from './failure-series.ts';
 import { Lockouts } from './lockouts.ts';
 import type { MethodMeter } from './method-meter.ts';
+import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
 
 /** Five samples, with room for ticks that come early. */
@@ -44,6 +45,7 @@ export class ClientMeter implements CallSink {
   /** Keyed by path. The server fills it. */
   readonly methods = new Map<string, MethodMeter>();
   readonly lockouts = new Lockouts();
+  readonly certificates = new PresentedCertificates();
   readonly writes = new WriteWatch();
   connections = 0;
   /** Monotonic. */

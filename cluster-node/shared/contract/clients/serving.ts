@@ -45,6 +45,36 @@ export const lockoutFailures = [
 const lockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
 export type Lockout = z.infer<typeof lockoutSchema>;
 
+/** A node reports this many clients with expiring certificates, the most urgent first. */
+const MAX_EXPIRING_CLIENTS = 5;
+
+const expiringCertificateSchema = z.object({
+  /** The common name, or the address if there is none. Print it as text. */
+  name: z.string(),
+  /** Where the certificate was last presented from. */
+  address: z.string(),
+  serial: z.string(),
+  expiresAtUnixMs: z.number().min(0).max(8.64e15),
+  /** The date is that of a CA in its chain, which expires first. */
+  isOfCa: z.boolean(),
+  /** It should have been renewed by now. A short-lived certificate is close to its expiry long before that. */
+  isDue: z.boolean(),
+});
+export type ExpiringCertificate = z.infer<typeof expiringCertificateSchema>;
+
+/** The most urgent certificate of each client. */
+export function mostUrgent(certificates: readonly ExpiringCertificate[]): ExpiringCertificate[] {
+  const sorted = certificates.toSorted(
+    (a, b) =>
+      Number(b.isDue) - Number(a.isDue) ||
+      a.expiresAtUnixMs - b.expiresAtUnixMs ||
+      Number(a.name > b.name) - Number(a.name < b.name),
+  );
+  return [...Map.groupBy(sorted, ({ name }) => name).values()]
+    .slice(0, MAX_EXPIRING_CLIENTS)
+    .flatMap(([first]) => first ?? []);
+}
+
 export const servingReportSchema = z.object({
   /** The paths from this node to its peers. A node without peers calls its own port. */
   probes: z.array(probedPathSchema),
@@ -58,6 +88,8 @@ export const servingReportSchema = z.object({
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
   lockedOut: z.array(lockoutSchema).optional(),
+  /** Certificates that clients present and that expire within 30 days. Missing: none, or a release before 0.5.0. */
+  expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have timed out. 0: they do not. Missing: its writes are unknown. */
   writesTimeOutForMs: z.number().min(0).optional(),
   /** Time since this node last acknowledged a write. Missing: never, or unknown. */

@@ -1,10 +1,11 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
+import { troubleOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
 import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
 import { facts, node } from '../causes/pure/records-under-test.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
-import { withoutClientNames } from './pure/client-names.ts';
+import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
 import { explain } from '../causes/pure/explain.ts';
 import type { Author } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
@@ -119,6 +120,15 @@ describe('what leaves the computer', () => {
     const traffic = withoutClientNames({ ...facts, nodes }).nodes[0]?.traffic;
     expect(traffic?.[0]?.clients).toMatchObject([{ certificate: 'client-1', user: 'client-1' }]);
     expect(JSON.stringify(traffic)).not.toContain('web1');
+  });
+
+  it('does not name a client whose certificate expires', () => {
+    const cluster = { id: 'c-aaaaaaaa', clusterId: 'c-aaaaaaaa', name: 'orders', hostId: null };
+    const ofClient = troubleOf('clientCertificateExpiring', cluster, { text: ['web1', ''], part: 'web1' });
+    const ofNodes = { ...troubleOf('certificatesExpiring', cluster, { text: ['', ''] }), incidentId: 2 };
+    const { key, title, text } = withoutCertificateName({ ...ofClient, incidentId: 1 });
+    expect(key + title + text).not.toContain('web1');
+    expect(withoutCertificateName(ofNodes)).toBe(ofNodes);
   });
 
   it('has one name for each address, and keeps times and versions', () => {

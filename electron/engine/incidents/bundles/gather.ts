@@ -15,7 +15,7 @@ import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { nodeFiles } from './node-files.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
-import { withoutClientNames } from './pure/client-names.ts';
+import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
 import { scrubbed } from './pure/scrub.ts';
 import { wholeHistory } from './whole-history.ts';
@@ -38,7 +38,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     periodJournal(parts, period),
     presentState(parts, clusterId),
   ]);
-  const { incidents } = happenings;
+  const incidents = request.replaceAddresses ? happenings.incidents.map(withoutCertificateName) : happenings.incidents;
   const explained = [
     period,
     ...incidents.filter(hasCause).map((incident) => periodAround(incident, toUnixMs, incidents)),
@@ -48,6 +48,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     madeAtUnixMs: parts.clock(),
     ...asked,
     ...happenings,
+    incidents,
     missing: [
       ...facts.nodes.flatMap(({ name, problem, samples }) =>
         problem === null && samples.length > 0

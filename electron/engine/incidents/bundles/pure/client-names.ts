@@ -7,6 +7,7 @@ import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/
 import type { Author } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
+import type { Incident } from '../../../../contract/incidents.ts';
 
 export function withoutClientNames(facts: Facts): Facts {
   const given = new Map<string, string>();
@@ -44,4 +45,18 @@ export function withoutClientNames(facts: Facts): Facts {
     events: node.events.map(ofEvent),
   }));
   return { ...facts, nodes };
+}
+
+/** An incident about a client's certificate has the client's name at the end of its key, and in its title and text. */
+export function withoutCertificateName<
+  One extends Pick<Incident, 'incidentId' | 'clusterId' | 'key' | 'title' | 'text'>,
+>(incident: One): One {
+  const prefix = `certificates/${incident.clusterId}/`;
+  if (!incident.key.startsWith(prefix)) return incident;
+  return {
+    ...incident,
+    key: `${prefix}${incident.incidentId}`,
+    title: "A client's certificate needed renewal",
+    text: "This bundle does not contain the client's name.",
+  };
 }

@@ -127,7 +127,11 @@ function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits |
   const hasLastedMs = Math.max(0, status.nowUnixMs - Math.max(status.cluster.createdAtUnixMs, dueAtUnixMs));
   return troublesOf(verdictOf(status))
     .filter(({ kind }) => kind !== 'host')
-    .map((trouble) => (trouble.kind === 'certificates' ? { ...trouble, hasLastedMs } : trouble));
+    .map((trouble) =>
+      trouble.kind === 'certificates' && trouble.condition !== 'clientCertificateExpiring'
+        ? { ...trouble, hasLastedMs }
+        : trouble,
+    );
 }
 
 function troublesOfHost({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {

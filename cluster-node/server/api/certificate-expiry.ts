@@ -1,0 +1,80 @@
+/** Tells the client meter which certificates clients present, and how long the node will accept them. */
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import type { PresentedCertificates, Validity } from '../../monitoring/metrics/clients/presented-certificates.ts';
+import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import { PROBE_SERVER_NAME } from '../../shared/contract/clients/probes.ts';
+import { isRevoked, plainSerial } from '../../shared/contract/cluster/trust.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../shared/contract/common/conditions.ts';
+import { addressOf } from '../net/address.ts';
+import { isOfAny, shownBy, type TlsTexts } from '../net/current-tls.ts';
+import { parsedTrust } from './admission.ts';
+import { commonNameOf, MOST_NAME_LENGTH } from './caller.ts';
+
+/** Automatic renewal is expected to happen before only this share of a certificate's lifetime is left. */
+const DUE_RATIO = 0.1;
+
+type Trust = ReturnType<typeof parsedTrust>;
+
+/** Returns a listener for `secureConnection`. Add it after the listener that closes refused connections. */
+export function watchExpiry(texts: TlsTexts, certificates: PresentedCertificates): (socket: TLSSocket) => void {
+  let trust = parsedTrust(texts);
+  texts.onChange?.(() => {
+    trust = parsedTrust(texts);
+    certificates.onTrustChanged();
+  });
+  return (socket) => {
+    if (socket.destroyed) return;
+    const [leaf, ...sent] = shownBy(socket);
+    const name = commonNameOf(socket);
+    // The certificates of consoles and peers have a warning of their own.
+    if (leaf === undefined || name === CONSOLE_USER || socket.servername === PROBE_SERVER_NAME) return;
+    const address = addressOf(socket);
+    const onClose = certificates.connected({
+      name: name.slice(0, MOST_NAME_LENGTH) || address,
+      address,
+      serial: plainSerial(leaf.serialNumber).slice(0, MOST_NAME_LENGTH),
+      fingerprint: [leaf, ...sent].map(({ fingerprint256 }) => fingerprint256).join(),
+      validity: () => validityOf(leaf, sent, trust),
+    });
+    socket.once('close', onClose);
+  };
+}
+
+/** The validity of the certificate in the chain that must be renewed first. Null if the chain is not accepted. */
+function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], trust: Trust): Validity | null {
+  const chain = isOfAny(leaf, trust.own) ? [leaf] : pathToClientCa(leaf, sent, trust.clientCas);
+  if (chain === null || chain.some((one) => isRevoked(trust.revoked, one))) return null;
+  const all = chain.map((one): Validity => {
+    const expiresAtUnixMs = one.validToDate.getTime();
+    // Only an operator can replace a client CA, so it always gets the full notice.
+    const lifetimeMs = trust.clientCas.includes(one) ? Infinity : expiresAtUnixMs - one.validFromDate.getTime();
+    return {
+      expiresAtUnixMs,
+      dueAtUnixMs: expiresAtUnixMs - Math.min(RENEW_CERTIFICATES_BEFORE_MS, lifetimeMs * DUE_RATIO),
+      isOfCa: one !== leaf,
+      isShortLived: lifetimeMs <= RENEW_CERTIFICATES_BEFORE_MS,
+    };
+  });
+  return all.reduce((a, b) => (b.dueAtUnixMs < a.dueAtUnixMs ? b : a));
+}
+
+/** A CA that was renewed with the same key has several certificates. The one that expires last counts. */
+function pathToClientCa(
+  leaf: X509Certificate,
+  sent: readonly X509Certificate[],
+  clientCas: readonly X509Certificate[],
+): X509Certificate[] | null {
+  const path = new Set([leaf]);
+  for (const lower of path) {
+    const issuerIn = (candidates: readonly X509Certificate[]) =>
+      candidates
+        .filter((upper) => !path.has(upper) && lower.checkIssued(upper))
+        .sort((a, b) => b.validToDate.getTime() - a.validToDate.getTime())[0];
+    const anchor = issuerIn(clientCas);
+    if (anchor) return [...path, anchor];
+    const intermediate = issuerIn(sent);
+    if (intermediate) path.add(intermediate);
+  }
+  return null;
+}

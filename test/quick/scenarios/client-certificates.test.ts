@@ -1,0 +1,122 @@
+/** Which certificates a node warns about, with real handshakes and an injected clock. */
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { connect, type TLSSocket } from 'node:tls';
+import { expect, it, onTestFinished } from 'vitest';
+import { PresentedCertificates } from '../../../cluster-node/monitoring/metrics/clients/presented-certificates.ts';
+import { watchExpiry } from '../../../cluster-node/server/api/certificate-expiry.ts';
+import { CurrentTls, createTlsServer } from '../../../cluster-node/server/net/current-tls.ts';
+import { CONSOLE_USER } from '../../../cluster-node/shared/contract/clients/console-user.ts';
+import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  type KeyPair,
+  userLeaf,
+} from '../../../electron/engine/state/certificates/certificates.ts';
+
+const DAY_MS = 86_400_000;
+const inDays = (days: number) => Date.now() + days * DAY_MS;
+const authority = await createAuthority('c-aaaaaaaa', inDays(-1000));
+const own = await issue(authority, clientApiLeaf('n-aaaaaaaa'), inDays(0));
+const certificateFor = (daysLeft: number, { name = 'app', ageDays = 400, issuer = authority } = {}) =>
+  issue(issuer, { ...userLeaf(name), untilUnixMs: inDays(daysLeft) }, inDays(-ageDays));
+
+async function startPort() {
+  let day = 0;
+  const certificates = new PresentedCertificates(() => inDays(day));
+  const files = { ca: authority.certificate, cert: own.certificate, key: own.key };
+  const texts = new CurrentTls(files);
+  const server = createTlsServer(texts, { requestCert: true }, watchExpiry(texts, certificates));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const open = async ({ certificate: cert, key }: KeyPair) => {
+    const client = connect({
+      host: '127.0.0.1',
+      port: (server.address() as AddressInfo).port,
+      ca: files.ca,
+      cert,
+      key,
+    });
+    onTestFinished(() => void client.destroy());
+    client.on('error', () => {});
+    const [socket] = (await once(server, 'secureConnection')) as [TLSSocket];
+    return socket.on('error', () => {});
+  };
+  return {
+    certificates,
+    open,
+    visit: async (pair: KeyPair) => void (await once((await open(pair)).destroy(), 'close')),
+    trust: (trust: object) => texts.replace({ ...files, trust: { ...NO_TRUST, ...trust } }),
+    dueOn(later: number) {
+      day = later;
+      return certificates
+        .expiring()
+        .flatMap(({ name, isDue, isOfCa }) => (isDue ? `${isOfCa ? 'CA of ' : ''}${name}` : []));
+    },
+  };
+}
+
+it('warns about a connection that stays open, also after the expiry, but not about a console', async () => {
+  const port = await startPort();
+  await port.open(await certificateFor(100));
+  await port.open(await certificateFor(100, { name: CONSOLE_USER }));
+  expect([69, 71, 101].map((day) => port.dueOn(day))).toEqual([[], ['app'], ['app']]);
+});
+
+it('remembers a daily job, and forgets a client that is gone', async () => {
+  const port = await startPort();
+  await port.visit(await certificateFor(10));
+  expect([port.dueOn(1), port.dueOn(1.1)]).toEqual([['app'], []]);
+});
+
+it('ends the warning at the renewal, unless another instance still has the old certificate', async () => {
+  const port = await startPort();
+  const [old, renewed] = [await certificateFor(2), await certificateFor(400)];
+  for (const expected of [[], ['app']]) {
+    await port.visit(old);
+    await port.visit(renewed);
+    expect(port.dueOn(0)).toEqual(expected);
+  }
+  expect(port.dueOn(0.02)).toEqual([]);
+});
+
+it('ends the warning at a revocation, and at no other change of trust', async () => {
+  const port = await startPort();
+  const pair = await certificateFor(2);
+  await port.visit(pair);
+  port.trust({});
+  expect(port.dueOn(0)).toEqual(['app']);
+  port.trust({ revoked: [{ serial: new X509Certificate(pair.certificate).serialNumber, issuer: null }] });
+  expect(port.dueOn(0)).toEqual([]);
+});
+
+it('warns about a short-lived certificate only if it is presented at the end of its life', async () => {
+  const port = await startPort();
+  const pair = await certificateFor(2, { ageDays: 0 });
+  await port.open(pair);
+  expect([port.dueOn(0), port.dueOn(1.9)]).toEqual([[], []]);
+  await port.visit(pair);
+  expect(port.dueOn(1.9)).toEqual(['app']);
+});
+
+it('warns about a client CA that expires first, until it is removed', async () => {
+  const port = await startPort();
+  const issuer = await createAuthority('c-bbbbbbbb', inDays(-3640));
+  port.trust({ clientCas: [issuer.certificate] });
+  await port.visit(await certificateFor(2, { issuer, ageDays: 0 }));
+  expect(port.dueOn(0)).toEqual(['CA of app']);
+  port.trust({});
+  expect(port.dueOn(0)).toEqual([]);
+});
+
+it('keeps an urgent certificate among thousands of others', async () => {
+  const port = await startPort();
+  await port.visit(await certificateFor(2));
+  const validity = () => ({ expiresAtUnixMs: inDays(1), dueAtUnixMs: inDays(0.9), isOfCa: false, isShortLived: true });
+  for (let n = 0; n < 2000; n++)
+    port.certificates.connected({ name: `pod-${n}`, address: '', serial: '', fingerprint: `${n}`, validity });
+  expect([port.dueOn(0), port.certificates.expiring().length]).toEqual([['app'], 5]);
+});
