@@ -2,6 +2,7 @@
 import { actionSchema } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
+import { linkToRevokeBy } from '../route/data-places.ts';
 import { type ClusterTab, parseRoute } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import type { MembersKind } from './members/members-form.tsx';
@@ -28,7 +29,7 @@ export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way
 }
 
 function wayOf(
-  { kind, node: name, host, command, action }: Remedy,
+  { kind, node: name, host, client, command, action }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -55,6 +56,12 @@ function wayOf(
   const ofCluster: Partial<Record<Remedy['kind'], Way>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
     ...(interrupted && { continueChange: { label: 'Continue…', run: () => ask(interrupted) } }),
+    ...(client && {
+      revokeLeases: {
+        label: `Revoke the leases of ${client}…`,
+        run: () => location.assign(linkToRevokeBy(clusterId, client)),
+      },
+    }),
     showSetAside: tab('Data set aside', 'backups'),
     healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },

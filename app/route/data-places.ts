@@ -22,3 +22,5 @@ export const linkToLease = (clusterId: string, lease: string) =>
   `${linkToKey(clusterId, '')}?view=leases&lease=${lease}`;
 export const linkToLock = (clusterId: string, name: string) =>
   `${linkToKey(clusterId, '')}?view=locks&lock=${encodeURIComponent(name)}`;
+export const linkToRevokeBy = (clusterId: string, client: string) =>
+  `${linkToKey(clusterId, '')}?view=leases&revokeBy=${encodeURIComponent(client)}`;

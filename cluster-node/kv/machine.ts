@@ -107,7 +107,10 @@ export class KeyValueMachine {
     return this.#store;
   }
   /** For consoles that inspect the keys. Refs are valid until the next `sweep`. */
-  get keys(): Pick<Store, 'forEachFrom' | 'countSome' | 'latest' | 'versions' | 'revision' | 'compactedUpTo'> {
+  get keys(): Pick<
+    Store,
+    'forEachFrom' | 'countSome' | 'latest' | 'changedAt' | 'visibleRevision' | 'versions' | 'revision' | 'compactedUpTo'
+  > {
     return this.#store;
   }
   get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size' | 'heldBytes' | 'grantors' | 'attribute'> {

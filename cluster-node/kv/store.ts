@@ -113,6 +113,12 @@ export class Store {
     return newest === undefined || this.versions.isDeletion(newest) ? NO_VERSION : newest;
   }
 
+  /** The revision of the key's last put or deletion. 0: there was none, or compaction has dropped the deletion. */
+  changedAt(key: Uint8Array): number {
+    const newest = this.#keys.get(keyText(key));
+    return newest === undefined ? 0 : this.versions.revision(newest);
+  }
+
   /**
    * Adds the keys that exist in the range at `revision` (compactedUpTo or later) to `found`, ascending. It looks at
    * `atMost` keys, and returns the key from which to go on, or null at the end of the range.

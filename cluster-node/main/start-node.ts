@@ -28,6 +28,7 @@ import { EventLog } from '../server/events/event-log.ts';
 import { KnownDisks } from '../server/members/known-disks.ts';
 import type { LoadedConfig } from '../server/birth/load-config.ts';
 import { Membership } from '../server/members/membership.ts';
+import { GrantorFile } from '../server/state/grantor-file.ts';
 import { LargeWrites } from '../server/state/large-writes.ts';
 import { checkLate } from '../server/state/late-check.ts';
 import { LogNotes } from '../server/state/log-notes.ts';
@@ -206,6 +207,7 @@ async function prepare(
   const { work } = first.meters;
   const trimmer = new LogTrimmer(storage, config.snapshotRule);
   const snapshots = new Snapshots({
+    grantors: new GrantorFile(dataDir, clusterId, logger),
     work,
     store,
     hello,

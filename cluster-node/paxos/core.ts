@@ -201,6 +201,10 @@ export class PaxosCore {
         return this.#onLink(input.member, input.up);
       case 'propose':
         return this.#requests.add(input.request, input.value, input.waitMs);
+      case 'reserve':
+        return this.#proposer.reserve(input.request);
+      case 'fill':
+        return this.#proposer.leadership?.fill(input.request, input.value);
       case 'abandon':
         this.#requests.abandon(input.request);
         return this.#reads.abandon(input.request);

@@ -78,6 +78,10 @@ export type Input =
    * decided request by its bytes. Without a leader it is refused after four election timeouts, or `waitMs` if that is longer.
    */
   | { readonly kind: 'propose'; readonly request: RequestId; readonly value: Uint8Array; readonly waitMs?: number }
+  /** Asks this node, which must lead, for a slot of its own (reservations.ts). Answered by `slotReserved` or `refuse`. */
+  | { readonly kind: 'reserve'; readonly request: RequestId }
+  /** The value for a reserved slot. */
+  | { readonly kind: 'fill'; readonly request: RequestId; readonly value: Uint8Array }
   /** The origin gave up waiting (client gone or timed out): stop retrying. The value may still be chosen. */
   | { readonly kind: 'abandon'; readonly request: RequestId }
   | { readonly kind: 'read'; readonly request: RequestId }
@@ -119,12 +123,15 @@ export type Effect =
   | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurableRecord }
   /** Decided, in slot order, each slot once per process run; execute and report with `applied`. */
   | { readonly kind: 'deliver'; readonly entry: Entry }
+  /** All earlier slots are applied, and nothing more is proposed until `fill`, which must follow at once. */
+  | { readonly kind: 'slotReserved'; readonly request: RequestId; readonly slot: Slot }
   /** A linearizable read may be answered once applied ≥ readSlot. */
   | { readonly kind: 'readReady'; readonly request: RequestId; readonly readSlot: Slot }
   /** The request was certainly not and will never be proposed by this node on behalf of the client. */
   | { readonly kind: 'refuse'; readonly request: RequestId; readonly reason: 'busy' | 'noLeader' }
   /**
-   * The request may or may not have been applied, in slots that a snapshot skipped: no further effect will mention it.
+   * The request may or may not have been applied, in slots that a snapshot skipped or in a slot that it had reserved
+   * under a leadership that has ended: no further effect will mention it.
    */
   | { readonly kind: 'lost'; readonly request: RequestId }
   /** A peer asks for decided entries that the core no longer keeps in memory. */

@@ -10,7 +10,7 @@ import { violated } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import { type Configuration, encodeConfiguration } from '../shared/contract/cluster/configuration.ts';
-import type { Accept, Accepted, Entry } from '../shared/contract/cluster/peer.ts';
+import type { Accept, Accepted, Entry, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Follower } from './follower.ts';
 import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
@@ -20,6 +20,7 @@ import type { Outbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
 import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
+import { Reservations } from './reservations.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_BYTES } from './send-window.ts';
 
@@ -46,7 +47,11 @@ interface Proposal {
   readonly digest: number;
 }
 
+/** Holds the place of a reservation in the queue. */
+const RESERVED: Proposal = { isStop: false, value: new Uint8Array(0), digest: 0 };
+
 export class Leadership {
+  readonly reservations: Reservations;
   readonly ballot: Ballot;
   /** The configuration that this leadership belongs to; its quorums apply until that configuration ends. */
   readonly configId: number;
@@ -82,6 +87,7 @@ export class Leadership {
   constructor(parts: Parts, ballot: Ballot, recovered: readonly Entry[]) {
     this.#parts = parts;
     this.ballot = ballot;
+    this.reservations = new Reservations(parts.out);
     this.configId = parts.membership.configId;
     this.#quorums = parts.membership.quorums;
     this.#proposedUpTo = parts.log.decidedUpTo;
@@ -121,6 +127,20 @@ export class Leadership {
     if (follower !== undefined) follower.awaitsUpTo = this.#proposedUpTo + this.#gathered.length;
     this.flush();
     return true;
+  }
+
+  /** Queues a reservation; false if too much is undecided already. */
+  reserve(request: RequestId): boolean {
+    if (this.#isFull()) return false;
+    this.reservations.add(request);
+    this.#gather(RESERVED);
+    return true;
+  }
+
+  fill(request: RequestId, value: Uint8Array): void {
+    if (this.#gathered[0] !== RESERVED || !this.reservations.isOffered(request, this.#proposedUpTo + 1)) return;
+    this.#gathered[0] = { value, digest: digestOf(value), isStop: false };
+    this.#gatheredBytes += value.length;
   }
 
   onDecided({ digest }: Entry): void {
@@ -300,15 +320,18 @@ export class Leadership {
     const entries: Entry[] = [];
     if (this.#gathered.length === 0) return entries;
     let bytes = 0;
-    for (const { value, digest, isStop } of this.#gathered) {
-      if (this.#isStopped) break;
+    if (this.#gathered[0] === RESERVED && !this.#isStopped && this.#parts.log.appliedUpTo === this.#proposedUpTo)
+      this.reservations.offer(this.#proposedUpTo + 1);
+    for (const proposal of this.#gathered) {
+      if (this.#isStopped || proposal === RESERVED) break;
+      const { value, digest, isStop } = proposal;
       bytes += value.length;
       if (entries.length > 0 && (bytes > this.#parts.options.maxBatchBytes || entries.length >= MAX_BATCH_SLOTS)) break;
       entries.push({ slot: this.#proposedUpTo + entries.length + 1, ballot: this.ballot, value, digest });
       this.#gatheredBytes -= value.length;
       this.#isStopped = this.#parts.rules.isLast(isStop);
     }
-    this.#gathered = this.#gathered.slice(entries.length);
+    if (entries.length > 0) this.#gathered = this.#gathered.slice(entries.length);
     return entries;
   }
 

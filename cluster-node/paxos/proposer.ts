@@ -211,6 +211,11 @@ export class Proposer {
     return this.leadership.propose(value, digest, origin) ? 'proposed' : 'busy';
   }
 
+  reserve(request: RequestId): void {
+    if (this.leadership?.reserve(request)) return;
+    this.#parts.out.emit({ kind: 'refuse', request, reason: this.leadership === null ? 'noLeader' : 'busy' });
+  }
+
   registerRead(request: RequestId, replyTo: MemberSlot): boolean {
     const { rules, log, confirmation } = this.#parts;
     if (this.leadership === null || !rules.mayAnswerReads(this.leadership.tookOverStop)) return false;
@@ -316,6 +321,7 @@ export class Proposer {
     }
     this.#change = null;
     confirmation.fail();
+    leadership.reservations.cancel(log.decidedUpTo);
     this.#parts.onLeadershipLost();
     if (election.leader === options.self) election.forget();
     if (!isHandedOver && reason !== 'reconfigured') election.failed();

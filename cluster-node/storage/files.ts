@@ -62,13 +62,14 @@ interface Replacing {
 /** Replaces `path` atomically, so that no reader finds half of the file. */
 export async function replaceFile(
   path: string,
-  contents: Buffer | string,
+  contents: Buffer | Iterable<string>,
   { mode = 0o600, isDurable = false }: Replacing = {},
 ): Promise<void> {
   const temporary = `${path}.tmp`;
   const handle = await open(temporary, 'w', mode);
   try {
-    await handle.writeFile(contents);
+    const pieces = typeof contents === 'string' || Buffer.isBuffer(contents) ? [contents] : contents;
+    for (const piece of pieces) await handle.writeFile(piece);
     if (isDurable) await handle.sync();
   } finally {
     await handle.close();

@@ -8,6 +8,8 @@ export const WATCHED_PORTS_FILE = 'watched.json';
 export const REVOKED_FILE = 'revoked.json';
 /** Empty. It exists once the node has executed a large write. */
 export const LARGE_WRITES_FILE = 'large-writes';
+/** Who granted the leases of the newest snapshot. */
+export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';
 /** A newer copy of the note of the others' disks. It is not synced, so it may be damaged. */
 export const LATEST_DISKS_FILE = 'known-disks.latest';

@@ -37,6 +37,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
   showClients: ({ cluster }) => ['To see the clients', ['clients', '--cluster', cluster]],
   showChanges: ({ cluster }) => ['To list the changes', ['kv', 'changes', '--cluster', cluster]],
+  revokeLeases: ({ cluster, client }) => [
+    'To revoke its leases',
+    ['lease', 'revoke', '--by', client ?? 'CLIENT', '--cluster', cluster],
+  ],
   showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
   showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
   showHost: ({ host }) => ['To see the health of the host', ['host', 'health', host]],

@@ -43,6 +43,8 @@ const undoPlanSchema = z.object({
   seen: revisionSchema,
   /** The number of keys that the preview found to write. */
   total: count,
+  /** False: the preview has stated the weaker guarantee of older nodes. Missing: whatever the node can do. */
+  isAtomic: z.boolean().optional(),
 });
 export type UndoPlan = z.infer<typeof undoPlanSchema>;
 
@@ -69,7 +71,7 @@ const undoProgressSchema = z.object({
   revisions: spansSchema,
   /** Revisions that belong to it if the rest of their keys do. */
   undecided: inspections.Undo.answer.shape.undoneAt,
-  /** The revision of the last step. null: it wrote nothing. */
+  /** The revision of the last transaction. null: there was none, or the undo is complete. */
   wroteAt: revisionSchema.nullable(),
   /** The size of the next transaction. */
   pageBytes: count.max(MOST_PAGE_BYTES),
@@ -110,6 +112,7 @@ export const keysLeft = (tallies: UndoTallies): number => sumOf(tallies, leftFat
 export const leftBecause = {
   writtenSince: 'written or deleted again since',
   lock: 'of a lock or an election',
+  liveLease: 'with a live lease',
   deadLease: 'whose lease has ended',
   tooLarge: 'too large for a request',
 } as const satisfies Record<(typeof leftFates)[number], string>;

@@ -3,10 +3,13 @@ import * as z from 'zod';
 import {
   leaseIdSchema,
   leaseSchema,
+  type ListedLease,
   lockSchema,
   SHOWN_PLACES,
 } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { authorName } from '../../cluster-node/shared/contract/clients/stamp.ts';
 import { call } from './call.ts';
+import { clientLeaseCalls } from './client-leases.ts';
 import { searchTextSchema } from './key-search.ts';
 import { changeSchema, keyChangedSchema, readingSchema, readSchema } from './kv.ts';
 
@@ -54,12 +57,15 @@ const leaseRevokeSchema = changeSchema.omit({ key: true }).extend({
 });
 export type LeaseRevoke = z.infer<typeof leaseRevokeSchema>;
 
+export const grantorText = ({ grantedBy }: ListedLease): string => (grantedBy ? authorName(grantedBy) : 'unknown');
+
 export const leaseCalls = {
   /** In the order in which they were granted, each with one of its keys. `text` is in the id or in a key. */
   list: call.input(windowSchema).output(leaseListSchema),
   get: call.input(leaseRequestSchema).output(leaseReadSchema),
   /** Deletes its keys. `changeUnknown`: it may have happened. */
   revoke: call.input(leaseRevokeSchema).output(keyChangedSchema),
+  ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */
   locks: call.input(lockWindowSchema).output(lockListSchema),
 };

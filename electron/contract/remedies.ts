@@ -23,6 +23,7 @@ export const remedySchema = z.object({
     'continueChange',
     'abandonChange',
     'raiseQuota',
+    'revokeLeases',
     'recordChanges',
     'disarmAlarms',
     'destroyCluster',
@@ -74,6 +75,7 @@ export const remedySchema = z.object({
   cluster: z.string().optional(),
   node: z.string().optional(),
   host: z.string().optional(),
+  client: z.string().optional(),
   hosts: z.array(z.string()).readonly().optional(),
   /** Fingerprint of a certificate authority. */
   authority: z.string().optional(),

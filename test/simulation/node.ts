@@ -238,6 +238,8 @@ export class SeededNode extends SimulatedRuntime {
       }
       case 'fetchSnapshot':
         return this.replica.fetch(effect.from, effect.slot);
+      case 'slotReserved':
+        throw new Error('no simulated client reserves a slot');
       case 'lost':
         return this.clients.onLost(effect.request);
       case 'event':

@@ -33,6 +33,8 @@ import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
 import { inspectionMethods } from './inspection/inspection-service.ts';
+import { revokeGrantedMethod } from './revoke-granted.ts';
+import { writeUnchangedMethod } from './write-unchanged.ts';
 import { kvMethods, type RequestLimits } from './kv-service.ts';
 import { keepAliveMethods, leaseMethods } from './lease-service.ts';
 import { listenLocally } from './local-socket.ts';
@@ -134,6 +136,8 @@ export function createClientServer(
       ...alarmMethods(port),
       ...authMethods(port, tokens),
       ...inspectionMethods(port),
+      writeUnchangedMethod(port, bounds),
+      revokeGrantedMethod(port),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([

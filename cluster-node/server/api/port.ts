@@ -52,6 +52,11 @@ export interface Requester {
   readonly author?: AuthorText;
   /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
   readonly isPatient: boolean;
+  /**
+   * Gives the part of the operation that is logged. It is called while the machine is in exactly the state that the
+   * entry will be applied to, and must not throw. Such a request needs this node to lead, and is not retried.
+   */
+  readonly narrow?: () => Operation;
 }
 
 export interface NodePort {

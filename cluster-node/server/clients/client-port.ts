@@ -22,6 +22,7 @@ import type { MemberChanges } from '../members/member-changes.ts';
 import type { Membership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import { CaughtUpWatch } from './caught-up.ts';
+import { GrantorExchange } from './grantor-exchange.ts';
 import { LeaseWarden } from './lease-warden.ts';
 import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
 import { ThreadedPasswords } from './passwords.ts';
@@ -61,7 +62,7 @@ export interface ClientPortParts {
   readonly state: Pick<StateKeeper, 'machine'>;
   readonly check: Pick<ReplicaCheck, 'isOdd'>;
   readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
-  readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'isBacklogged'>;
+  readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'reserve' | 'isBacklogged'>;
   readonly storage: Pick<Storage, 'dataBytes'>;
   readonly logDisk: LogDisk;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
@@ -82,6 +83,7 @@ export class ClientPort implements NodePort {
   readonly passwords = new ThreadedPasswords();
   readonly leases: LeaseWarden;
   readonly stamper: Stamper;
+  readonly grantors = new GrantorExchange(this, (to, grantors) => this.#parts.links.sendCall(to, { grantors }));
   isStopping = false;
   readonly #parts: ClientPortParts;
   readonly #caughtUp: CaughtUpWatch;
@@ -132,6 +134,7 @@ export class ClientPort implements NodePort {
     this.#parts.pending.expire();
     this.leases.tick(nowMs);
     this.stamper.tick(nowMs);
+    this.grantors.tick(nowMs);
     this.#compactor?.tick(nowMs, this.#leads);
     this.#caughtUp.tick();
     const { alarms } = this.#parts;
@@ -242,7 +245,13 @@ export class ClientPort implements NodePort {
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
     const stamp = this.stamper.stamp(by?.author);
-    const value = encodeCommand({ request, acknowledgedBelow, user: by?.user, stamp }, operation);
+    const envelope = { request, acknowledgedBelow, user: by?.user, stamp };
+    if (by?.narrow !== undefined) {
+      const { narrow } = by;
+      loop.reserve(request, () => encodeCommand(envelope, narrow()));
+      return pending.proposal(sequence, timeoutMs);
+    }
+    const value = encodeCommand(envelope, operation);
     meters.tally.counts.requestBytes += value.length;
     const result = pending.proposal(sequence, timeoutMs);
     loop.submit({ kind: 'propose', request, value, waitMs: leaderWaitMs(timeoutMs, by) });

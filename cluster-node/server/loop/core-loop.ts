@@ -89,6 +89,8 @@ export class CoreLoop {
   #isResting = false;
   /** Events that wait for the stop entry of a new configuration to be applied. */
   readonly #events: CoreEvent[] = [];
+  /** Makes the values of reservations, by the sequence of their request. */
+  readonly #reserved = new Map<number, () => Uint8Array>();
   #isDrainDue = false;
   #isTickDue = false;
   #durableUpTo = 0;
@@ -112,6 +114,12 @@ export class CoreLoop {
     if (input.kind === 'tick') this.#isTickDue = true;
     else this.#inputs.push(input);
     this.#drainSoon();
+  }
+
+  /** Proposes a value that is made when the machine is in the state that it will be applied to. Only for the leader. */
+  reserve(request: RequestId, makeValue: () => Uint8Array): void {
+    this.#reserved.set(request.sequence, makeValue);
+    this.submit({ kind: 'reserve', request });
   }
 
   status(): CoreStatus {
@@ -243,7 +251,10 @@ export class CoreLoop {
         return;
       case 'readReady':
         return this.#parts.onReadReady(effect.request, effect.readSlot);
+      case 'slotReserved':
+        return this.#fill(effect);
       case 'refuse':
+        this.#reserved.delete(effect.request.sequence);
         return this.#parts.onRefused(effect.request, effect.reason);
       case 'lost':
         return this.#parts.onLost(effect.request);
@@ -272,6 +283,13 @@ export class CoreLoop {
     if (!this.#isBegun) this.#decidedBytes -= value.length;
     if (progress !== null && progress !== 'unfinished') this.#parts.onApplied(progress);
     return !this.#isBegun;
+  }
+
+  #fill({ request, slot }: Extract<Effect, { kind: 'slotReserved' }>): void {
+    const makeValue = this.#reserved.get(request.sequence);
+    if (makeValue === undefined) return violated('a reservation is offered one slot', { slot });
+    this.#reserved.delete(request.sequence);
+    this.#inputs.push({ kind: 'fill', request, value: makeValue() });
   }
 
   #release(durableUpTo: number): void {

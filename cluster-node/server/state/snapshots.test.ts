@@ -22,6 +22,7 @@ test('the newest snapshot that falls due during another is written next, and an 
   const audit = new StateAudit(1);
   const done: string[] = [];
   const snapshots = new Snapshots({
+    grantors: { save: () => Promise.resolve(), load: () => Promise.resolve() },
     work: new WorkMeter(),
     store: await openSnapshotStore({ dataDir, clusterId }),
     hello: helloOf(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),

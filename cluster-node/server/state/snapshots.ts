@@ -26,6 +26,7 @@ import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';
 import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
+import type { GrantorFile } from './grantor-file.ts';
 import { withSlabsReady } from './ready-slabs.ts';
 import { sinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
@@ -43,6 +44,7 @@ export interface InstalledState {
 
 /** A state that is fixed, to be written. */
 interface FixedState {
+  readonly machine: KeyValueMachine;
   readonly view: MachineSnapshot;
   readonly configuration: Configuration;
   readonly onTaken?: (snapshot: SnapshotInfo) => void;
@@ -68,6 +70,7 @@ interface SlotRange {
 
 export interface SnapshotsParts {
   readonly store: SnapshotStore;
+  readonly grantors: Pick<GrantorFile, 'save' | 'load'>;
   readonly work: WorkMeter;
   readonly hello: Hello;
   readonly tls: PeerTls;
@@ -139,7 +142,7 @@ export class Snapshots {
   take(machine: KeyValueMachine, configuration: Configuration, onTaken: (snapshot: SnapshotInfo) => void): void {
     const isExtra = !machine.isSnapshotDue;
     if (this.#taking !== null && isExtra) return;
-    const fixed = { view: machine.snapshot(), configuration, onTaken, isExtra };
+    const fixed = { machine, view: machine.snapshot(), configuration, onTaken, isExtra };
     if (isExtra && !machine.isExtraSnapshotDue) this.#ofPause = { slot: machine.appliedUpTo, before: this.#newest };
     // An extra one leaves room for one that is needed.
     const terms: Terms = (bytes) => ({
@@ -204,11 +207,12 @@ export class Snapshots {
     });
   }
 
-  async #write({ view, configuration, isExtra }: FixedState, terms: Terms): Promise<SnapshotInfo> {
+  async #write({ machine, view, configuration, isExtra }: FixedState, terms: Terms): Promise<SnapshotInfo> {
     const { store, logger, alarms } = this.#parts;
     const { slot } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
+    await this.#parts.grantors.save(machine);
     const snapshot = await store
       .write({ ...wanted, chunks: view.chunks(), ...terms(view.estimatedBytes) })
       .catch((error: Error) => {
@@ -360,6 +364,7 @@ export class Snapshots {
     const machine = await withSlabsReady(() => KeyValueMachine.restore(stream, this.#parts.rule));
     const { slot, configuration } = whole();
     if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
+    await this.#parts.grantors.load(machine);
     return { machine, configuration: decodeConfiguration(configuration) };
   }
 
@@ -372,5 +377,5 @@ export class Snapshots {
 }
 
 function fix({ machine, configuration }: InstalledState): FixedState {
-  return { view: machine.snapshot(), configuration };
+  return { machine, view: machine.snapshot(), configuration };
 }

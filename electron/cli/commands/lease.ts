@@ -7,7 +7,7 @@ import {
   SHOWN_PLACES,
 } from '../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { MOST_LEASE_ROWS } from '../../contract/leases.ts';
+import { grantorText, MOST_LEASE_ROWS } from '../../contract/leases.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command, group } from '../command.ts';
@@ -26,6 +26,7 @@ import {
   type Where,
   whereOf,
 } from './data.ts';
+import { revokeBy } from './lease-revoke-by.ts';
 
 const listOptions = {
   ...readNowOptions,
@@ -35,7 +36,7 @@ const listOptions = {
 export const leaseCommands = [
   group('lease', 'list and revoke the leases of a cluster'),
   command('lease list [text]', {
-    about: 'list leases with their time left and keys, oldest first',
+    about: 'list leases with their time left, keys and grantor, oldest first',
     args: { text: 'part of an id or a key' },
     options: listOptions,
     async run(given, client) {
@@ -44,9 +45,11 @@ export const leaseCommands = [
         const page = await read(client, order.clusterId, () => client.leases.list({ ...order, ...window }));
         return { rows: page.leases, total: page.total };
       });
-      const rows = leases.map((one) => [one.lease, ...timesOf(one), one.keyCount, one.keys[0] ?? '']);
+      const rows = leases.map((one) => [one.lease, ...timesOf(one), one.keyCount, one.keys[0] ?? '', grantorText(one)]);
       printResult(given, { total, leases }, () =>
-        total === 0 ? 'No lease was found.' : grid(['lease', 'time left', 'granted for', 'keys', 'one of them'], rows),
+        total === 0
+          ? 'No lease was found.'
+          : grid(['lease', 'time left', 'granted for', 'keys', 'one of them', 'granted by'], rows),
       );
     },
   }),
@@ -60,19 +63,28 @@ export const leaseCommands = [
       const more = found.keyCount - found.keys.length;
       printResult(given, { node, revision, found, locks }, () =>
         paragraphs([
-          `lease ${found.lease}: ${left ?? 'an unknown time'} left of ${granted}`,
+          `lease ${found.lease}: ${left ?? 'an unknown time'} left of ${granted}, granted by ${grantorText(found)}`,
           found.keyCount === 0 ? 'It has no keys.' : [found.keys, more > 0 ? `… and ${counted(more, 'more key')}` : []],
           ...(locks.length === 0 ? [] : [lockTable(locks)]),
         ]),
       );
     },
   }),
-  command('lease revoke <lease>', {
-    about: 'end a lease, which deletes its keys and releases its locks',
-    options: previewedOptions,
-    async run(given, client) {
+  command('lease revoke [lease]', {
+    about: 'revoke a lease, or all leases of a client; this deletes their keys and releases their locks',
+    options: {
+      '--by <name>': 'all leases granted by this user, certificate name or address, or by "NAME at ADDRESS"',
+      ...previewedOptions,
+    },
+    prepare({ lease, by }): { lease: string } | { by: string } {
+      if (lease !== undefined && by === undefined) return { lease };
+      if (lease === undefined && by) return { by };
+      throw new UsageError('give either a lease, or a client with --by. "synod lease list" shows both');
+    },
+    async run(given, client, target) {
       const where = await whereOf(client, given);
-      const { found, revocation } = await leaseOf(client, { ...where, lease: parseLease(given.lease) }, answered);
+      if ('by' in target) return revokeBy(given, client, { ...where, ...target, why: given.why ?? null });
+      const { found, revocation } = await leaseOf(client, { ...where, lease: parseLease(target.lease) }, answered);
       const { lease, keys } = found;
       const preview = { title: `Revoke lease ${lease}`, ...revocation, refusals: [], keys };
       await agreeToPreview(given, preview, { more: keys.slice(0, 10).map((key) => `     deletes: ${key}`) });

@@ -14,8 +14,10 @@ import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
 import type { NodePort } from '../port.ts';
 import { settled } from '../settled.ts';
+import { membersBefore } from '../upgrading.ts';
 import { activityOf, listChanges } from './changes.ts';
 import { listFolder } from './folders.ts';
+import { grantedLeases } from './grantors.ts';
 import { findKeys, sizesOf, versionsOf } from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
 import { planUndo } from './undo.ts';
@@ -48,6 +50,8 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     method('Changes', inspections.Changes.request, listChanges),
     method('Activity', inspections.Activity.request, activityOf),
     method('Undo', inspections.Undo.request, planUndo),
+    method('OlderMembers', inspections.OlderMembers.request, olderMembers),
+    method('GrantedLeases', inspections.GrantedLeases.request, grantedLeases),
     method('Leases', inspections.Leases.request, listLeases),
     method('Locks', inspections.Locks.request, listLocks),
     method('LeaseClients', inspections.LeaseClients.request, leaseClients),
@@ -56,7 +60,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
 }
 
 /** The steps of one answer are bounded, so a busy node finishes them however long that takes. */
-async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: number): Promise<Result> {
+export async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: number): Promise<Result> {
   for (;;) {
     // Leases have no history that would hide an unfinished entry.
     await settled(port, timeoutMs);
@@ -64,6 +68,12 @@ async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: 
     if (step.done) return step.value;
     await nextTurn();
   }
+}
+
+/** A member that has not answered is left out: should it lead with an older release, it refuses the write. */
+function olderMembers(port: NodePort): InspectionAnswer<'OlderMembers'> {
+  const older = membersBefore(port, 'checkedWrites').filter(({ memberSlot }) => port.releaseOf(memberSlot) !== null);
+  return { names: older.map(({ name }) => name) };
 }
 
 function accessOf({ machine }: NodePort): InspectionAnswer<'Access'> {

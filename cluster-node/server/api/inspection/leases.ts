@@ -11,6 +11,7 @@ import {
   leaseText,
   SHOWN_BYTES,
 } from '../../../shared/contract/clients/inspection.ts';
+import { authorIn } from '../../../shared/contract/clients/stamp.ts';
 import type { HeldLease } from '../../../kv/leases.ts';
 import { type KeyText, keyText } from '../../../kv/ordered-map.ts';
 import { type Steps, sortedInSteps } from '../../../kv/steps.ts';
@@ -51,7 +52,8 @@ export function* listLeases(port: Port, request: InspectionRequest<'Leases'>): S
         if (keys.length === request.keysUpTo) break;
         keys.push(shown(key));
       }
-      leases.push({ ...timesOf(port, lease), keyCount: lease.keys.size, keys: keys.sort() });
+      const grantedBy = lease.grantor.author === null ? null : authorIn(lease.grantor.author);
+      leases.push({ ...timesOf(port, lease), keyCount: lease.keys.size, keys: keys.sort(), grantedBy });
     }
     if (++work % PER_STEP === 0) yield;
   }

@@ -10,8 +10,8 @@ import {
 import {
   commonStart,
   type Fate,
+  maxExamples,
   noUndoTallies,
-  UNDO_EXAMPLES,
   UNDO_GROUP,
 } from '../../../shared/contract/clients/key-changes.ts';
 import { isInSpans } from '../../../shared/contract/clients/revision-spans.ts';
@@ -51,7 +51,7 @@ export function* planUndo(port: Port, request: Request): Steps<Answer> {
   const undoneAt = new Map<number, number>();
   const sum = { common: null as KeyText | null, bytes: 0 };
   keysAt(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
-  keysAt(port, before);
+  const { revision } = keysAt(port, before);
   const scanned = yield* scan(port, { prefix, from, revision: null }, (key, newest, versions) => {
     const { chain, steps } = chainOf(versions, newest, request);
     if (chain === null) return steps * BYTES_AS_A_VERSION;
@@ -63,7 +63,7 @@ export function* planUndo(port: Port, request: Request): Steps<Answer> {
       writes.push(writeOf(versions, key, { newest, to }));
     } else if (writes.length === 0) {
       const tally = tallies[writing === null && doneAt !== undefined ? 'same' : fate];
-      if (tally.count++ < UNDO_EXAMPLES) tally.keys.push(key.slice(0, SHOWN_BYTES));
+      if (tally.count++ < maxExamples(fate)) tally.keys.push(key.slice(0, SHOWN_BYTES));
       if (writing !== null && doneAt !== undefined) undoneAt.set(doneAt, (undoneAt.get(doneAt) ?? 0) + 1);
       sum.common = commonStart(sum.common, key.slice(0, SHOWN_BYTES));
     }
@@ -73,7 +73,8 @@ export function* planUndo(port: Port, request: Request): Steps<Answer> {
   // A compaction between two steps may have dropped what was wanted.
   keysAt(port, before);
   const next = writes[0]?.key ?? scanned.next;
-  return { next, tallies, ...sum, writes, undoneAt: byConsoles(port, undoneAt) };
+  if (!request.knowsLiveLease) Reflect.deleteProperty(tallies, 'liveLease');
+  return { revision, next, tallies, ...sum, writes, undoneAt: byConsoles(port, undoneAt) };
 }
 
 /** `chain` null: the revisions did not touch the key. */
@@ -96,10 +97,10 @@ function judge(
   { machine: { keys, leases } }: Port,
   key: KeyText,
   { newest, following, undone, wanted }: Chain,
-  { seen, requestBytes, writing }: Request,
+  { seen, requestBytes, writing, knowsLiveLease }: Request,
 ): { fate: Fate; to?: VersionRef; doneAt?: number } {
   const { versions } = keys;
-  // A transaction cannot see that a missing key was created and deleted a moment before it. That deletion stands.
+  // Compares cannot see that a missing key was created and deleted a moment before them. That deletion stands.
   if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
     return { fate: 'writtenSince', to: NO_VERSION };
   const isSame = isEqual(versions, newest, wanted);
@@ -110,8 +111,11 @@ function judge(
     return { fate, doneAt: versions.revision(following) };
   if (isSame) return { fate: 'same' };
   if (newest !== undone) return { fate: 'writtenSince' };
-  if (exists(versions, wanted) && versions.hasLease(wanted) && leases.get(versions.lease(wanted)) === undefined)
-    return { fate: 'deadLease' };
+  // Neither take a key from the holder of a lease, nor hand it back to a holder that has lost it.
+  const leased = [newest, wanted].filter((ref) => exists(versions, ref) && versions.hasLease(ref));
+  if (leased.some((ref) => leases.get(versions.lease(ref)) !== undefined))
+    return { fate: knowsLiveLease ? 'liveLease' : 'lock' };
+  if (leased.length > 0) return { fate: 'deadLease' };
   return writeBytes(versions, key, wanted) + TRANSACTION_BYTES > requestBytes
     ? { fate: 'tooLarge' }
     : { fate, to: wanted };

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
 import { changeRefusalIn } from './earlier-releases.ts';
 import { siteCallSchema } from '../cluster/leader-site.ts';
+import { grantorCallSchema } from '../cluster/lease-grantors.ts';
 import { logReportSchema } from '../cluster/log-report.ts';
 import { turnMessageSchema } from '../services/maintenance.ts';
 import { shipperStateSchema } from '../services/shipping.ts';
@@ -33,6 +34,7 @@ export type SlotAges = z.infer<typeof slotAgesSchema>;
 const memberCallSchema = z.union([
   z.object({ log: logReportSchema }),
   z.object({ leaseAges: slotAgesSchema }),
+  z.object({ grantors: grantorCallSchema }),
   /** The sender's time of day. */
   z.object({
     unixMs: z

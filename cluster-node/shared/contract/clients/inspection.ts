@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
 import { bucketSchema, changeFilterSchema, listedChangeSchema, undoTalliesSchema } from './key-changes.ts';
 import { spansSchema } from './revision-spans.ts';
-import { stampSchema } from './stamp.ts';
+import { authorSchema, stampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'give the 16 hex digits of a lease');
 export const leaseText = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
@@ -55,8 +55,13 @@ export const leaseSchema = z.object({
   keyCount: count,
   /** Some of them, sorted. */
   keys: z.array(z.string()),
+  /** null: the node does not know. */
+  grantedBy: authorSchema.nullable().default(null),
 });
 export type ListedLease = z.infer<typeof leaseSchema>;
+
+/** `by`: exactly a client's user, certificate name or address, or its whole name as it is shown. */
+export const grantorFilterSchema = z.object({ by: z.string().min(1).max(500) });
 
 const placeSchema = leaseSchema.pick({ lease: true, grantedSeconds: true, secondsLeft: true }).extend({
   key: z.string(),
@@ -169,11 +174,15 @@ export const inspections = {
       seen: count,
       /** The largest request that the cluster accepts. */
       requestBytes: count,
-      /** null: a preview. `wroteAt`: the revision that the undo has made last. */
+      /** Consoles of 0.4.0 refuse the fate `liveLease`, so they get those keys under `lock`. */
+      knowsLiveLease: z.boolean().optional(),
+      /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
       writing: z.object({ pageBytes: count.max(MOST_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
     }),
     /** If there are `writes`, `next` is the first of them, so that the next answer reads them back. */
     answer: scanned.pick({ next: true }).extend({
+      /** `writes` are right for keys that have not changed since this revision. Missing: the node runs 0.4.0. */
+      revision: count.optional(),
       /** The keys before `next`. While writing, a key that was put back since the preview keeps the fate that it had there. */
       tallies: undoTalliesSchema,
       /** What these keys start with. null: there are none. */
@@ -191,6 +200,26 @@ export const inspections = {
       ),
       /** The revisions since the preview that have put back `keys` of the tallied keys, and have changed `of` keys in all. */
       undoneAt: z.array(z.object({ revision: count, keys: count, of: count })),
+    }),
+  },
+  /** The names of the members that are known to lack `WriteUnchanged`. Nodes before 0.5.0 lack this method too. */
+  OlderMembers: { request: reading, answer: z.object({ names: z.array(z.string()) }) },
+  /** Adds up the leases that a client has granted up to the slot `grantedUpTo`. */
+  GrantedLeases: {
+    request: reading.extend(grantorFilterSchema.shape),
+    answer: z.object({
+      grantedUpTo: count,
+      /** Every client that matches, by its number of leases, descending. */
+      grantors: z.array(z.object({ name: z.string(), leases: count })),
+      keyCount: count,
+      /** The first few. */
+      keys: z.array(z.string()),
+      /** Keys that hold or wait for a lock or an election. */
+      lockKeys: count,
+      /** Leases that were renewed at least once. */
+      renewed: count,
+      /** Leases whose grantor this node does not know. */
+      unattributed: count,
     }),
   },
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */

@@ -36,13 +36,17 @@ export type Bucket = z.infer<typeof bucketSchema>;
 /** What an undo does to a key. */
 export const writtenFates = ['returns', 'changes', 'goes'] as const;
 /** Why it leaves a key alone although that differs from what it was. */
-export const leftFates = ['writtenSince', 'lock', 'deadLease', 'tooLarge'] as const;
+export const leftFates = ['writtenSince', 'lock', 'liveLease', 'deadLease', 'tooLarge'] as const;
 export const fates = [...writtenFates, 'same', ...leftFates] as const;
 export type Fate = (typeof fates)[number];
 
-export const UNDO_EXAMPLES = 5;
-/** For each fate, the number of keys and the first of them. */
-export const undoTalliesSchema = z.record(z.enum(fates), z.object({ count, keys: z.array(z.string()) }));
+/** How many keys of this fate are named. */
+export const maxExamples = (fate: Fate): number => (fate === 'liveLease' ? 50 : 5);
+/** For each fate, the number of keys and the first of them. Release 0.4.0 has no `liveLease`. */
+export const undoTalliesSchema = z.record(
+  z.enum(fates),
+  z.object({ count, keys: z.array(z.string()) }).default(() => ({ count: 0, keys: [] })),
+);
 export type UndoTallies = z.infer<typeof undoTalliesSchema>;
 
 export function talliesBy(tallyOf: (fate: Fate) => UndoTallies[Fate]): UndoTallies {
@@ -53,6 +57,11 @@ export const noUndoTallies = (): UndoTallies => talliesBy(() => ({ count: 0, key
 
 /** An undo's transaction has this many groups of this many keys. Together that is etcd's limit of 128 operations. */
 export const UNDO_GROUP = 64;
+
+export function undoGroups<Write>(writes: readonly Write[]): Write[][] {
+  const length = Math.ceil(writes.length / UNDO_GROUP);
+  return Array.from({ length }, (_, at) => writes.slice(at * UNDO_GROUP, (at + 1) * UNDO_GROUP));
+}
 
 /** The longest text with which both begin. `one` null: there is only the other. */
 export function commonStart(one: string | null, other: string): string {

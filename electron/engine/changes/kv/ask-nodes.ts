@@ -66,9 +66,9 @@ export async function askNodes<T>(
       isRepeated ||= error.outcomeIsUnknown;
       failed.push({ way, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
-      refused = refusal(cluster, member, error);
-      // Only some nodes may be out of space, or older. Any other refusal would be the same on the next node.
-      if (error.refusal !== 'noSpace' && error.refusal !== 'unknownMethod') break;
+      if (refused === null || error.refusal !== 'notLeader') refused = refusal(cluster, member, error);
+      // Only some nodes may be out of space, older, or followers. Any other refusal would be the same on the next node.
+      if (!['noSpace', 'unknownMethod', 'notLeader'].includes(error.refusal ?? '')) break;
     } finally {
       client.close();
     }
@@ -80,6 +80,14 @@ export async function askNodes<T>(
   const isOnlySilence = failed.length > 0 && failed.every(({ error }) => error.isSilence);
   throw isOnlySilence ? onlySilence(cluster, reasons) : noAnswer(cluster, reasons);
 }
+
+/** For a request that only the leader accepts. A node may become the leader after it was asked, so each is asked twice. */
+export const askLeader: typeof askNodes = (nodes, question) =>
+  askNodes(nodes, question).catch((error: unknown) => {
+    const cause = error instanceof FailureError ? error.cause : null;
+    if (cause instanceof EtcdCallError && cause.refusal === 'notLeader') return askNodes(nodes, question);
+    throw error;
+  });
 
 interface Failed {
   readonly way: ClientWay;

@@ -1,6 +1,7 @@
 import { implement } from '@orpc/server';
 import { contract } from '../../../contract/contract.ts';
 import { activityOf, listChanges, revisionAt } from './change-list.ts';
+import { previewRevocation, revocationStep } from './client-leases.ts';
 import { diffOfKey, versionsOfKey } from './key-history.ts';
 import { importBatch, previewImport } from './key-import.ts';
 import { exportKeys, findKeys, sizesOfKeys } from './key-search.ts';
@@ -40,6 +41,8 @@ export function leaseHandlers(parts: DataParts) {
     list: os.list.handler(({ input }) => listLeases(parts, input)),
     get: os.get.handler(({ input }) => getLease(parts, input)),
     revoke: os.revoke.handler(({ input }) => revokeLease(parts, input)),
+    previewRevokeBy: os.previewRevokeBy.handler(({ input }) => previewRevocation(parts, input)),
+    revokeBy: os.revokeBy.handler(({ input }) => revocationStep(parts, input)),
     locks: os.locks.handler(({ input }) => listLocks(parts, input)),
   });
 }

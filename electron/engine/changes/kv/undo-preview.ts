@@ -2,9 +2,9 @@
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   commonStart,
+  maxExamples,
   noUndoTallies,
   talliesBy,
-  UNDO_EXAMPLES,
   type UndoTallies,
 } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
@@ -13,12 +13,12 @@ import {
   type Spans,
   spansText,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { formatZonedTime } from '../../../contract/times.ts';
-import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
@@ -42,7 +42,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
   const after = moment ? (await revisionAt(nodesFor, moment)).revision : 0;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
-  const { value } = await askNodes(nodes, async (client) => {
+  const { value } = await askNodes(nodes, async (client, { name }) => {
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
@@ -64,9 +64,9 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     // One change of a few keys need not go through all others.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
     const found = await tally(client, { prefix: rawOf(prefix), spans, seen, requestBytes });
-    return { seen, spans, hasUnrecorded, change, ...found };
+    return { seen, spans, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
   });
-  const { seen, spans, hasUnrecorded, change, tallies, common, bytes } = value;
+  const { seen, spans, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
   const title = titleOf(asked);
   const total = keysToWrite(tallies);
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
@@ -79,6 +79,9 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     refusals: [],
     warnings: [
       ...leftAlone(tallies),
+      tallies.liveLease.count > 0 &&
+        'Keys with a live lease belong to its holder. Let that client write them, or restore single keys from their versions.',
+      ...(total > 0 ? weaknesses : []),
       total === 0 &&
         tallies.writtenSince.count > 0 &&
         'To take those keys back, undo their latest change, or undo their prefix to a time.',
@@ -89,7 +92,14 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
       covered !== undefined &&
         `An undo ran after that time: “${covered.title}”. If it wrote these keys, that is taken back too.`,
     ].filter((warning) => warning !== false),
-    plan: { title, prefix: prefix.startsWith(asked.prefix) ? prefix : asked.prefix, spans, seen, total },
+    plan: {
+      title,
+      prefix: prefix.startsWith(asked.prefix) ? prefix : asked.prefix,
+      spans,
+      seen,
+      total,
+      isAtomic: weaknesses.length === 0,
+    },
     tallies,
     change: target.kind === 'revisions' ? change : null,
     coversUndo: covered !== undefined,
@@ -122,10 +132,24 @@ async function spansSince(
   return { spans: joinedSpans(picked), hasUnrecorded };
 }
 
+/** What the undo cannot guarantee because of older nodes. */
+async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]> {
+  const weaker = (names: string[]) =>
+    `${listed(names)} ${names.length === 1 ? 'runs' : 'run'} an older release, so the guarantee is weaker: a key that a client creates and deletes again during the undo can come back with its old value. To prevent that, upgrade all nodes first, or stop the clients that write these keys.`;
+  try {
+    const { names } = await client.inspect('OlderMembers', { serializable: true });
+    return names.length === 0 ? [] : [weaker(names)];
+  } catch (error) {
+    if (!isUnknownMethod(error)) throw error;
+    const leases = 'Its counts include keys with a live lease. The undo leaves those alone, and lists them at the end.';
+    return [weaker([asked]), `${asked} made this preview. ${leases}`];
+  }
+}
+
 async function tally(client: EtcdClient, asked: { prefix: string; spans: Spans; seen: number; requestBytes: number }) {
   const sum = { tallies: noUndoTallies(), common: null as string | null, bytes: 0 };
   for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
-    const request = { ...asked, from, writing: null, serializable: false };
+    const request = { ...asked, from, writing: null, knowsLiveLease: true, serializable: false };
     const page = await client.inspect('Undo', request).catch((error: unknown) => {
       throw error instanceof EtcdCallError && error.refusal === 'compacted'
         ? compacted(asked.spans[0]?.[0] ?? 0)
@@ -143,7 +167,7 @@ async function tally(client: EtcdClient, asked: { prefix: string; spans: Spans; 
 export function withRawTallies(sum: UndoTallies, raw: UndoTallies): UndoTallies {
   return talliesBy((fate) => ({
     count: sum[fate].count + raw[fate].count,
-    keys: [...sum[fate].keys, ...raw[fate].keys.map(textOfRaw)].slice(0, UNDO_EXAMPLES),
+    keys: [...sum[fate].keys, ...raw[fate].keys.map(textOfRaw)].slice(0, maxExamples(fate)),
   }));
 }
 

@@ -2,9 +2,8 @@
  * One step of an undo: a node says what is still to be written, and one guarded transaction writes it. The next step
  * begins at the same key, and so reads it back. Hence a step can be repeated on another node, and a whole undo run again.
  */
-import type { RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { type InspectionAnswer, leaseIdOf } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { noUndoTallies, UNDO_GROUP } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { noUndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { fittingPageBytes } from '../../../contract/key-transfer.ts';
@@ -13,11 +12,11 @@ import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes } from './ask-nodes.ts';
-import { deletion, putting, unchangedSince } from './guarded-change.ts';
+import { askLeader } from './ask-nodes.ts';
 import { cursorOf, rawOf, rawOfCursor } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 import { UNDO_KIND, withRawTallies } from './undo-preview.ts';
+import { withoutLeasedKeys, writePage } from './undo-write.ts';
 
 type Answer = InspectionAnswer<'Undo'>;
 
@@ -36,7 +35,7 @@ export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): 
     (progress.revisions.length > 0 ? ` Its revisions: ${spansText(progress.revisions)}.` : '');
   if (step.before === null) audit.progress(about, { result: 'unknown', outcome: noted(before) });
   try {
-    const { value: after } = await askNodes({ ...nodes, mayChange: true }, (client) =>
+    const { value: after } = await askLeader({ ...nodes, mayChange: true }, (client) =>
       advance(client, before, { plan, requestBytes: nodes.maxRequestBytes }),
     );
     audit.progress(about, { result: after.next === null ? 'succeeded' : 'unknown', outcome: noted(after) });
@@ -58,14 +57,17 @@ function beginning(): UndoProgress {
 async function advance(
   client: EtcdClient,
   before: UndoProgress,
-  { plan: { prefix, spans, seen }, requestBytes }: { plan: UndoPlan; requestBytes: number },
+  { plan: { prefix, spans, seen, isAtomic }, requestBytes }: { plan: UndoPlan; requestBytes: number },
 ): Promise<UndoProgress> {
   if (spans.length === 0 || before.next === null) return { ...before, next: null };
   const beganAtMs = performance.now();
   const where = { prefix: rawOf(prefix), from: rawOfCursor(before.next), serializable: false };
-  const writing = { pageBytes: before.pageBytes, wroteAt: before.wroteAt };
-  const page = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing });
-  const { keys, wroteAt } = await write(client, page.writes);
+  const writing = { pageBytes: before.pageBytes, wroteAt: isAtomic ? null : before.wroteAt };
+  const planned = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing, knowsLiveLease: true });
+  const isOlderNode = planned.revision === undefined;
+  const page = isOlderNode ? await withoutLeasedKeys(client, planned) : planned;
+  const { written: keys, revision } = await writePage(client, page, isAtomic ?? !isOlderNode);
+  const wroteAt = keys === 0 ? null : revision;
   const { own, undecided } = decide([...before.undecided, ...page.undoneAt]);
   return {
     ...before,
@@ -74,42 +76,13 @@ async function advance(
     written: before.written + keys,
     revisions: joinedSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
     undecided,
-    wroteAt,
+    // Reading a transaction back can take several steps.
+    wroteAt: wroteAt ?? (page.next === null ? null : before.wroteAt),
     pageBytes: keys === 0 ? before.pageBytes : fittingPageBytes(page.bytes, performance.now() - beganAtMs),
   };
 }
 
 const spanOf = (revision: number): Spans[number] => [revision, revision];
-
-/** A key that has changed keeps only its group from being written. The next step leaves it out. */
-async function write(client: EtcdClient, writes: Answer['writes']): Promise<{ keys: number; wroteAt: number | null }> {
-  const groups = Array.from({ length: Math.ceil(writes.length / UNDO_GROUP) }, (_, at) =>
-    writes.slice(at * UNDO_GROUP, (at + 1) * UNDO_GROUP),
-  );
-  const nothing = { keys: 0, wroteAt: null };
-  if (groups.length === 0) return nothing;
-  try {
-    const { header, responses } = await client.txn({ compare: [], success: groups.map(guarded), failure: [] });
-    const isWritten = responses.map(({ response }) => response?.$case === 'responseTxn' && response.value.succeeded);
-    const keys = groups.filter((_, at) => isWritten[at]).flat().length;
-    return keys === 0 ? nothing : { keys, wroteAt: Number(header?.revision) };
-  } catch (error) {
-    // A lease has ended just now. The next step leaves its keys out.
-    if (error instanceof EtcdCallError && error.refusal === 'leaseNotFound') return nothing;
-    throw error;
-  }
-}
-
-function guarded(group: Answer['writes']): RequestOp {
-  const writes = group.map((one) => ({ ...one, key: Buffer.from(one.key, 'latin1') }));
-  const compare = writes.map(({ key, modRevision }) => unchangedSince(key, modRevision));
-  const success = writes.map(({ key, value, lease }) =>
-    value === null
-      ? deletion(key)
-      : putting({ key, value: Buffer.from(value, 'base64'), lease: lease === null ? 0n : leaseIdOf(lease) }),
-  );
-  return { request: { $case: 'requestTxn', value: { compare, success, failure: [] } } };
-}
 
 /** A revision belongs to the undo if it did nothing else. That finds those of an earlier run, and of a lost answer. */
 function decide(found: Answer['undoneAt']): { own: Spans; undecided: Answer['undoneAt'] } {
@@ -151,6 +124,13 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
       nextStep:
         'If the log follows the backups, restore the revision before the change as a new cluster, and copy the keys from there. Otherwise they are only in backups now.',
       remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
+    };
+  if (refusal === 'notLeader')
+    return {
+      kind: 'noAnswer',
+      message: `Then the leader of ${cluster}, which checks the keys, could not be reached.`,
+      nextStep: `Make the leader reachable from this computer, or fail over to another node. Then ${AGAIN}`,
+      remedies: [{ kind: 'showStatus', cluster }],
     };
   if (refusal === 'noSpace')
     return {

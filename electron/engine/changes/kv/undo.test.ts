@@ -37,10 +37,13 @@ const keysOf = ({ tallies }: { tallies: UndoTallies }) =>
 
 /** Runs `meanwhile` between the first check of the keys and its transaction. */
 function beforeFirstWrite(meanwhile: () => unknown): void {
-  const spy = vi.spyOn(EtcdClient.prototype, 'txn').mockImplementationOnce(function (this: EtcdClient, request) {
+  const spy = vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockImplementationOnce(function (
+    this: EtcdClient,
+    ...request
+  ) {
     meanwhile();
     spy.mockRestore();
-    return this.txn(request);
+    return this.writeUnchanged(...request);
   });
 }
 
@@ -77,7 +80,7 @@ describe('an undo of one revision', () => {
     expect(store.content()).toEqual(before);
   });
 
-  it('brings back no lock and no key of a dead lease, and other keys with their lease', async () => {
+  it('brings back no lock and no key that had a lease', async () => {
     const store = await keyHistory();
     for (const lease of [26n, 27n]) store.grant(lease);
     store.put('s/alive', 'v', 26n);
@@ -86,11 +89,11 @@ describe('an undo of one revision', () => {
     const revision = store.delPrefix('s/');
     store.revoke(27n);
     expect(keysOf(await undo(store, revision))).toEqual({
-      returns: ['s/alive'],
+      liveLease: ['s/alive'],
       deadLease: ['s/dead'],
       lock: ['s/lock/1a', 's/vote/26'],
     });
-    expect(store.content()).toEqual({ 's/alive': 'v@26' });
+    expect(store.content()).toEqual({});
   });
 
   it('is refused for a revision that is compacted, or still to come', async () => {
@@ -111,8 +114,7 @@ describe('an undo of one revision', () => {
 
   it('writes the largest values that fit a request, and names the others', async () => {
     const store = await keyHistory({ maxRequestBytes: 2 ** 20 });
-    store.grant(-1n);
-    for (const key of ['a', 'b']) store.put(`c/${key}`, 'x'.repeat(2 ** 20 - 70), -1n);
+    for (const key of ['a', 'b']) store.put(`c/${key}`, 'x'.repeat(2 ** 20 - 70));
     store.put('c/c', 'x'.repeat(2 ** 20 - 69));
     expect(keysOf(await undo(store, store.delPrefix('c/')))).toEqual({ returns: ['c/a', 'c/b'], tooLarge: ['c/c'] });
   });
@@ -183,19 +185,57 @@ describe.each([
     const { 'c/00150': _gone, ...rest } = before;
     expect(store.content()).toEqual({ ...rest, 'c/00003': 'later' });
     expect(done.tallies).toMatchObject({ returns: { count: 198 }, writtenSince: { keys: ['c/00003', 'c/00150'] } });
+    expect(done.revisions).toEqual([[revision + 4, revision + 4]]);
     await undo(store, done.revisions);
     expect(store.content()).toEqual({ 'c/00003': 'later' });
   });
 
-  it('that ends a lease keeps only its keys away', async () => {
-    const store = await keyHistory();
-    store.grant(5n);
-    store.put('c/leased', 'v', 5n);
-    store.put('c/plain');
-    const { plan } = await preview(store, store.delPrefix('c/'));
-    when(() => store.revoke(5n));
-    expect(keysOf(await run(store, plan))).toEqual({ returns: ['c/plain'], deadLease: ['c/leased'] });
+  it('whose deletion is compacted away stops the undo', async () => {
+    const { store, revision } = await deleted(2);
+    const { plan } = await preview(store, revision);
+    when(() => {
+      store.put('c/00001', 'briefly');
+      store.del('c/00001');
+      store.compact(store.put('other'));
+      while (store.node.machine.sweep(1000));
+    });
+    await expect(run(store, plan)).rejects.toMatchObject({ failure: { kind: 'noSuchRevision' } });
+    expect(store.content()).toEqual({ other: 'other' });
   });
+});
+
+it('leaves keys with a live lease to their holder, and lists them', async () => {
+  const store = await keyHistory();
+  for (const lease of [1n, 2n, 3n]) store.grant(lease);
+  for (const key of ['s/config', 's/taken']) store.put(key, 'good');
+  for (const key of ['s/leader', 's/resigned']) store.put(key, 'a', 1n);
+  store.put('s/expired', 'c', 3n);
+  store.clock.unixMs += 2000;
+  store.put('s/config', 'bad');
+  store.del('s/resigned');
+  store.revoke(3n);
+  for (const key of ['s/expired', 's/leader', 's/members/b', 's/sync', 's/taken']) store.put(key, 'b', 2n);
+  const before = store.content();
+  const { plan, warnings } = await preview(store, [], { prefix: 's/', target: since });
+  expect(warnings).toContain(
+    'Left alone: 6 keys with a live lease (s/expired, s/leader, s/members/b, s/resigned, s/sync, s/taken).',
+  );
+  await run(store, plan);
+  expect(store.content()).toEqual({ ...before, 's/config': 'good' });
+});
+
+it('never falls back to a weaker guarantee than its preview stated', async () => {
+  const { store, revision } = await deleted(2);
+  const older = new EtcdCallError('refused', 'older', { refusal: 'unknownMethod' });
+  vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockRejectedValue(older);
+  await expect(undo(store, revision)).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
+  expect(store.content()).toEqual({});
+});
+
+it('says so if it reaches only followers', async () => {
+  const { store, revision } = await deleted(2);
+  store.node.hasLeader = false;
+  await expect(undo(store, revision)).rejects.toThrow('the leader of orders');
 });
 
 describe('an undo of many transactions', () => {
@@ -252,7 +292,7 @@ describe('an undo of many transactions', () => {
 
   it('advises no compaction when the quota is full', async () => {
     const { store, revision } = await deleted(2);
-    vi.spyOn(EtcdClient.prototype, 'txn').mockRejectedValue(
+    vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockRejectedValue(
       new EtcdCallError('refused', 'full', { refusal: 'noSpace' }),
     );
     await expect(undo(store, revision)).rejects.toMatchObject({

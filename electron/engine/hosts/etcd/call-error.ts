@@ -1,7 +1,7 @@
 /** Why a call to the etcd API failed, and whether it may have been executed. */
 import type { IncomingHttpHeaders } from 'node:http2';
 
-type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'unknownMethod';
+type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'notLeader' | 'unknownMethod';
 type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
@@ -56,6 +56,7 @@ const certainlyNotNow = new Set([
 /** etcd's API fixes these texts, and has nothing else to tell its errors apart. */
 const refusals = new Map<string, Refusal>([
   ['etcdserver: mvcc: database space exceeded', 'noSpace'],
+  ['etcdserver: not leader', 'notLeader'],
   ['etcdserver: corrupt cluster', 'corrupt'],
   ['etcdserver: mvcc: required revision has been compacted', 'compacted'],
   ['etcdserver: mvcc: required revision is a future revision', 'futureRevision'],

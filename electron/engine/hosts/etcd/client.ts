@@ -5,6 +5,13 @@
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import {
+  type RevokedLeases,
+  type RevokeGranted,
+  revokeGrantedCall,
+  writeUnchangedCall,
+  type WrittenKeys,
+} from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
+import {
   type Inspection,
   type InspectionAnswer,
   type InspectionRequest,
@@ -116,6 +123,20 @@ export class EtcdClient {
     return this.#call(methods.txn, request);
   }
 
+  /** Writes those keys that have not changed since the revision. Refused with `notLeader`, `compacted` or `unknownMethod`. */
+  async writeUnchanged(since: number, writes: pb.RequestOp[]): Promise<WrittenKeys> {
+    const { path, revisionBytes, answer } = writeUnchangedCall;
+    const encoded = pb.TxnRequest.encode({ compare: [], success: writes, failure: [] }).finish();
+    const request = Buffer.concat([Buffer.alloc(revisionBytes), encoded]);
+    request.writeBigInt64BE(BigInt(since));
+    return answer.parse(jsonIn(await this.#channel.unary(path, request)));
+  }
+
+  async revokeGranted(request: RevokeGranted): Promise<RevokedLeases> {
+    const { path, answer } = revokeGrantedCall;
+    return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
+  }
+
   /** Returns the id of the new lease. */
   async grantLease(seconds: number): Promise<bigint> {
     return (await this.#call(methods.leaseGrant, { ID: 0n, TTL: BigInt(seconds) })).ID;
@@ -156,7 +177,7 @@ export class EtcdClient {
     request: InspectionRequest<Name>,
   ): Promise<InspectionAnswer<Name>> {
     const answer = await this.#channel.unary(inspectionPath(name), Buffer.from(JSON.stringify(request)));
-    return inspections[name].answer.parse(JSON.parse(Buffer.from(answer).toString())) as InspectionAnswer<Name>;
+    return inspections[name].answer.parse(jsonIn(answer)) as InspectionAnswer<Name>;
   }
 
   status(): Promise<pb.StatusResponse> {
@@ -189,6 +210,8 @@ export class EtcdClient {
 
 const emptyPut = pb.PutRequest.create();
 const emptyRange = pb.RangeRequest.create();
+
+const jsonIn = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString());
 
 function bytesOf(text: string | Uint8Array): Uint8Array {
   return typeof text === 'string' ? Buffer.from(text) : text;

@@ -6,6 +6,7 @@ import { clusterMethods } from '../../../../cluster-node/server/api/cluster-serv
 import { GrpcError } from '../../../../cluster-node/server/api/grpc-frame.ts';
 import { guarded } from '../../../../cluster-node/server/api/guard.ts';
 import { inspectionMethods } from '../../../../cluster-node/server/api/inspection/inspection-service.ts';
+import { writeUnchangedMethod } from '../../../../cluster-node/server/api/write-unchanged.ts';
 import { kvMethods } from '../../../../cluster-node/server/api/kv-service.ts';
 import { leaseMethods } from '../../../../cluster-node/server/api/lease-service.ts';
 import { memberMethods } from '../../../../cluster-node/server/api/member-service.ts';
@@ -154,6 +155,7 @@ function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): 
       ...memberMethods(port, 'https'),
       ...alarmMethods(port),
       ...inspectionMethods(port),
+      writeUnchangedMethod(port, defaultClientBounds),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map(),

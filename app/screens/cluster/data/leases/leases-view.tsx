@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Timer } from 'lucide-react';
 import { useState } from 'react';
 import { leaseIdSchema } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { grantorText } from '../../../../../electron/contract/leases.ts';
 import { linkToKey, linkToLock } from '../../../../route/data-places.ts';
 import { calls } from '../../../../state/calls.ts';
 import { Busy } from '../../../../ui/busy.tsx';
@@ -15,6 +16,7 @@ import type { Source } from '../no-majority.tsx';
 import { Facts, NothingSelected, Panes, RowName } from '../panes.tsx';
 import { every } from '../read-again.ts';
 import { useSettled } from '../use-settled.ts';
+import { RevokeByDialog } from './revoke-by-dialog.tsx';
 import { RevokeDialog } from './revoke-dialog.tsx';
 import { AGAIN_MS, formatSeconds, TimeLeft } from './time-left.tsx';
 import { useSelected, WindowList } from './window-list.tsx';
@@ -28,6 +30,8 @@ const words = {
 
 export function LeasesView(source: Source) {
   const [selected, onSelect] = useSelected('lease');
+  const [revokeBy, setRevokeBy] = useSelected('revokeBy');
+  const { clusterId, name: clusterName } = source.cluster;
   const lease = leaseIdSchema.safeParse(useSettled(selected, 80)).data;
   const list = (
     <WindowList
@@ -40,6 +44,7 @@ export function LeasesView(source: Source) {
         <>
           <span className="w-32 shrink-0">lease</span>
           <span className="w-32 shrink-0">time left</span>
+          <span className="w-1/4 shrink-0">granted by</span>
           keys
         </>
       }
@@ -47,6 +52,9 @@ export function LeasesView(source: Source) {
         <>
           <span className="w-32 shrink-0 font-mono text-xs">{row.lease}</span>
           <TimeLeft {...row} />
+          <span className="w-1/4 shrink-0 truncate text-xs text-dim" title={grantorText(row)}>
+            {grantorText(row)}
+          </span>
           {row.keys[0] === undefined ? (
             <span className="text-xs text-faint">none</span>
           ) : (
@@ -59,15 +67,25 @@ export function LeasesView(source: Source) {
   );
   const nothing = <NothingSelected icon={Timer}>Select a lease to see its keys, or to revoke it.</NothingSelected>;
   return (
-    <Panes
-      isWide
-      list={list}
-      detail={lease === undefined ? nothing : <LeaseDetail key={lease} {...source} lease={lease} />}
-    />
+    <>
+      <Panes
+        isWide
+        list={list}
+        detail={
+          lease === undefined ? nothing : <LeaseDetail key={lease} {...source} lease={lease} onRevokeBy={setRevokeBy} />
+        }
+      />
+      {revokeBy && <RevokeByDialog {...{ clusterId, clusterName }} by={revokeBy} onClose={() => setRevokeBy('')} />}
+    </>
   );
 }
 
-function LeaseDetail({ cluster, asKnownBy, lease }: Source & { lease: string }) {
+function LeaseDetail({
+  cluster,
+  asKnownBy,
+  lease,
+  onRevokeBy,
+}: Source & { lease: string; onRevokeBy: (client: string) => void }) {
   const { clusterId } = cluster;
   const [isRevoking, setRevoking] = useState(false);
   const { data, error } = useQuery(
@@ -105,8 +123,21 @@ function LeaseDetail({ cluster, asKnownBy, lease }: Source & { lease: string }) 
               ['time left unless it is renewed', <TimeLeft key="left" {...found} />],
               ['granted for', formatSeconds(found.grantedSeconds)],
               ['keys', formatCount(found.keyCount)],
+              ['granted by', grantorText(found)],
             ]}
           />
+          {found.grantedBy && (
+            <div>
+              <Button
+                needsEngine
+                size="sm"
+                disabled={asKnownBy !== null}
+                onClick={() => onRevokeBy(grantorText(found))}
+              >
+                Revoke all leases of this client…
+              </Button>
+            </div>
+          )}
           {data?.locks.map(({ name, kind, holder }) => (
             <p key={name} className="truncate">
               {holder.lease !== lease ? 'It waits for' : kind === 'lock' ? 'It holds' : 'It leads'} the {kind}{' '}

@@ -33,23 +33,26 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
           ) : (
             <>
               <InOrder runs={revocation.runs} />
-              {found.keyCount > 0 && (
-                <ul aria-label="Keys that are deleted" className="rounded-lg border border-line bg-bg px-3 py-2">
-                  {found.keys.slice(0, SHOWN_KEYS).map((key) => (
-                    <li key={key} className="flex">
-                      <RowName text={key} />
-                    </li>
-                  ))}
-                  {found.keyCount > SHOWN_KEYS && (
-                    <li className="text-xs text-faint">and {formatCount(found.keyCount - SHOWN_KEYS)} more</li>
-                  )}
-                </ul>
-              )}
+              <DeletedKeys {...found} />
               <Sentences tone="warning" items={revocation.warnings} />
             </>
           ),
       }}
       run={(_, { why }) => calls.leases.revoke.call({ clusterId, lease, confirmLease: lease, why }).finally(readAgain)}
     />
+  );
+}
+
+export function DeletedKeys({ keys, keyCount }: { keys: readonly string[]; keyCount: number }) {
+  if (keyCount === 0) return null;
+  return (
+    <ul aria-label="Keys that are deleted" className="rounded-lg border border-line bg-bg px-3 py-2">
+      {keys.slice(0, SHOWN_KEYS).map((key) => (
+        <li key={key} className="flex">
+          <RowName text={key} />
+        </li>
+      ))}
+      {keyCount > SHOWN_KEYS && <li className="text-xs text-faint">and {formatCount(keyCount - SHOWN_KEYS)} more</li>}
+    </ul>
   );
 }

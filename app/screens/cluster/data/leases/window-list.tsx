@@ -20,7 +20,7 @@ const STEP = MOST_LEASE_ROWS / 2;
 const SCROLLING_MS = 40;
 
 /** The id of the selected row, which is in the address under `name`. */
-export function useSelected(name: 'lease' | 'lock'): [string | null, (id: string) => void] {
+export function useSelected(name: 'lease' | 'lock' | 'revokeBy'): [string | null, (id: string) => void] {
   return [new URLSearchParams(useRouteQuery()).get(name), (id) => location.replace(addressWith({ [name]: id }))];
 }
 

@@ -1,0 +1,54 @@
+/** Finds the leases that a client has granted. */
+import {
+  type InspectionAnswer,
+  type InspectionRequest,
+  SHOWN_BYTES,
+} from '../../../shared/contract/clients/inspection.ts';
+import { authorIn, authorName, type AuthorText } from '../../../shared/contract/clients/stamp.ts';
+import type { Steps } from '../../../kv/steps.ts';
+import type { Port } from './keys.ts';
+import { lockEndsOf } from './leases.ts';
+
+/** Leases and keys in one step: about a millisecond. */
+export const LEASES_PER_STEP = 4000;
+const EXAMPLE_KEYS = 10;
+
+/** The grantors whose user, certificate, address or whole name is exactly `name`, each with its whole name. */
+export function grantorsNamed({ machine }: Port, name: string): ReadonlyMap<AuthorText | null, string> {
+  const found = new Map<AuthorText, string>();
+  for (const text of machine.leases.grantors.keys()) {
+    const author = text === null ? null : authorIn(text);
+    if (text === null || author === null) continue;
+    const parts = author.kind === 'client' ? [author.user, author.certificate, author.address] : [];
+    if (authorName(author) === name || parts.includes(name)) found.set(text, authorName(author));
+  }
+  return found;
+}
+
+export const leaseCountOf = ({ machine }: Port, author: AuthorText | null): number =>
+  machine.leases.grantors.get(author)?.count ?? 0;
+
+export function* grantedLeases(
+  port: Port,
+  { by }: InspectionRequest<'GrantedLeases'>,
+): Steps<InspectionAnswer<'GrantedLeases'>> {
+  const grantedUpTo = port.machine.appliedUpTo;
+  const names = grantorsNamed(port, by);
+  const counts = new Map<string, number>();
+  const sum = { keyCount: 0, keys: [] as string[], lockKeys: 0, renewed: 0 };
+  let work = 0;
+  for (const lease of names.size === 0 ? [] : port.machine.leases.all()) {
+    if (++work % LEASES_PER_STEP === 0) yield;
+    const name = names.get(lease.grantor.author);
+    if (name === undefined || lease.grantedAt > grantedUpTo) continue;
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    if (lease.renewedAt > lease.grantedAt) sum.renewed++;
+    for (const key of lease.keys) {
+      if (sum.keyCount++ < EXAMPLE_KEYS) sum.keys.push(key.slice(0, SHOWN_BYTES));
+      if (lockEndsOf(lease.id).some((end) => key.endsWith(end))) sum.lockKeys++;
+      if (++work % LEASES_PER_STEP === 0) yield;
+    }
+  }
+  const grantors = Array.from(counts, ([name, leases]) => ({ name, leases })).sort((a, b) => b.leases - a.leases);
+  return { grantedUpTo, grantors, ...sum, unattributed: leaseCountOf(port, null) };
+}

@@ -1,0 +1,32 @@
+/** Changes that etcd's API cannot express. These methods need root, answer in JSON, and log only entries that 0.4.0 can execute. */
+import * as z from 'zod';
+import { grantorFilterSchema } from './inspection.ts';
+
+const count = z.number().int().min(0);
+
+/**
+ * Writes those of the given keys that have not changed since a revision. Only the leader accepts it. The request is the
+ * revision (big-endian), followed by a TxnRequest whose `success` has the puts and deletions of single keys.
+ */
+export const writeUnchangedCall = {
+  path: '/synod.Console/WriteUnchanged',
+  revisionBytes: 8,
+  answer: z.object({ written: count, revision: count }),
+} as const;
+export type WrittenKeys = z.infer<typeof writeUnchangedCall.answer>;
+
+/** Revokes a bounded number of a client's leases. */
+export const revokeGrantedCall = {
+  path: '/synod.Console/RevokeGranted',
+  request: grantorFilterSchema.extend({ grantedUpTo: count }),
+  answer: z.object({
+    revoked: count,
+    isComplete: z.boolean(),
+    /** The client's leases that still exist, including those granted after `grantedUpTo`. */
+    remaining: count,
+    /** Leases whose grantor this node does not know. */
+    unattributed: count,
+  }),
+} as const;
+export type RevokeGranted = z.infer<typeof revokeGrantedCall.request>;
+export type RevokedLeases = z.infer<typeof revokeGrantedCall.answer>;

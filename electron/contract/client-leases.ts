@@ -1,0 +1,52 @@
+/** Revokes all leases that one client has granted. */
+import * as z from 'zod';
+import { grantorFilterSchema, inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { call } from './call.ts';
+import { changeSchema } from './kv.ts';
+import { clusterIdSchema } from './model.ts';
+import { previewSchema } from './preview.ts';
+
+const count = z.number().int().min(0);
+
+const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema });
+export type RevocationQuestion = z.infer<typeof questionSchema>;
+
+/** The consent. Leases that are granted after the slot `grantedUpTo` stay. */
+const planSchema = grantorFilterSchema.extend({ grantedUpTo: count, total: count });
+
+const revocationPreviewSchema = previewSchema.extend({
+  plan: planSchema,
+  ...inspections.GrantedLeases.answer.pick({ grantors: true, keyCount: true, keys: true }).shape,
+});
+export type RevocationPreview = z.infer<typeof revocationPreviewSchema>;
+
+const progressSchema = z.object({
+  operationId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
+  revoked: count,
+  /** The client's leases that still exist, including those granted after the preview. */
+  remaining: count,
+  isComplete: z.boolean(),
+  outcome: z.string(),
+});
+export type RevocationProgress = z.infer<typeof progressSchema>;
+
+/** `before`: the answer to the previous step, or null. */
+const stepSchema = changeSchema.omit({ key: true }).extend({ plan: planSchema, before: progressSchema.nullable() });
+export type RevocationStep = z.infer<typeof stepSchema>;
+
+export const clientLeaseCalls = {
+  previewRevokeBy: call.input(questionSchema).output(revocationPreviewSchema),
+  /** Revokes one batch. It is safe to repeat. */
+  revokeBy: call.input(stepSchema).output(progressSchema),
+};
+
+/** Takes steps until the revocation is complete, or `onStep` returns false. */
+export async function runRevocation(
+  step: (order: RevocationStep) => Promise<RevocationProgress>,
+  order: Omit<RevocationStep, 'before'>,
+  onStep: (progress: RevocationProgress) => boolean,
+): Promise<RevocationProgress> {
+  let progress = await step({ ...order, before: null });
+  while (!progress.isComplete && onStep(progress)) progress = await step({ ...order, before: progress });
+  return progress;
+}

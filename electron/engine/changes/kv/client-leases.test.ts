@@ -1,0 +1,59 @@
+import { createRouterClient } from '@orpc/server';
+import { expect, it } from 'vitest';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { keyHistory } from '../../../../test/fixtures/key-history.ts';
+import { type RevocationPreview, runRevocation } from '../../../contract/client-leases.ts';
+import { leaseHandlers } from './kv-calls.ts';
+
+const clusterId = 'c-aaaaaaaa';
+
+async function leaking(count: number) {
+  const store = await keyHistory();
+  store.as('api.billing').grant(-1n);
+  for (let id = 1; id <= count; id++) store.grant(BigInt(id));
+  const leases = createRouterClient(leaseHandlers(store.parts));
+  const preview = (by: string) => leases.previewRevokeBy({ clusterId, by });
+  const revoke = ({ plan }: RevocationPreview, onStep = () => true) =>
+    runRevocation((step) => leases.revokeBy(step), { clusterId, plan, why: 'leak' }, onStep);
+  return { ...store, preview, revoke, left: () => Array.from(store.node.machine.leases.all(), ({ id }) => id) };
+}
+
+it('matches whole names only, and lists every client that matches', async () => {
+  const { preview } = await leaking(2);
+  const api = { name: 'api at 10.0.0.7', leases: 2 };
+  for (const by of ['api', api.name]) expect((await preview(by)).grantors).toEqual([api]);
+  for (const by of ['ap', 'billing', '10.0.0', 'at']) expect((await preview(by)).grantors).toEqual([]);
+  expect((await preview('10.0.0.7')).grantors).toEqual([api, { name: 'api.billing at 10.0.0.7', leases: 1 }]);
+});
+
+it('revokes what the preview showed, and names the leases that stay', async () => {
+  const store = await leaking(5000);
+  store.put('lock/7', '', 7n);
+  store.put('billing', 'v', -1n);
+  store.node.recordChanges = false;
+  store.grant(-2n);
+  store.node.recordChanges = true;
+  const shown = await store.preview('api');
+  expect(shown).toMatchObject({ plan: { total: 5000 }, keys: ['lock/7'] });
+  expect(shown.warnings.join()).toMatch(/1 key of locks.*1 lease whose grantor is unknown/);
+  store.grant(-3n);
+  const { outcome } = await store.revoke(shown);
+  expect(outcome).toMatch(/Revoked 5,000 leases of api.*1 lease since the preview.*unknown/);
+  expect([store.left(), store.content()]).toEqual([[-1n, -2n, -3n], { billing: 'v@-1' }]);
+  expect(store.audit.at(-1)).toMatchObject({ kind: 'leaseRevoke', why: 'leak', result: 'succeeded', outcome });
+});
+
+it('revokes a lease that is renewed before every entry', async () => {
+  const { node, preview, revoke, left } = await leaking(2);
+  const propose = node.propose.bind(node);
+  node.propose = (...call) => propose({ kind: 'leaseRenew', request: [1n] }).then(() => propose(...call));
+  expect(await revoke(await preview('api'), () => false)).toMatchObject({ revoked: 2 });
+  expect(left()).toEqual([-1n]);
+});
+
+it('says how far it got when the majority is lost', async () => {
+  const { node, preview, revoke, audit } = await leaking(5000);
+  const fail = () => Boolean((node.failure = new NodeUnavailableError('timeout', true)));
+  await expect(revoke(await preview('api'), fail)).rejects.toThrow('Revoked 4,096 of 5,000 leases.');
+  expect(audit.at(-1)).toMatchObject({ result: 'unknown' });
+});

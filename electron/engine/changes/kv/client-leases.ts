@@ -1,0 +1,89 @@
+/** Previews and revokes the leases of one client. The nodes select them, so no list of ids travels. */
+import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
+import { keyCount } from '../../../contract/change-list.ts';
+import type {
+  RevocationPreview,
+  RevocationProgress,
+  RevocationQuestion,
+  RevocationStep,
+} from '../../../contract/client-leases.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { newId } from '../../state/store/ids.ts';
+import { askNodes } from './ask-nodes.ts';
+import { textOfRaw } from './key-forms.ts';
+import type { DataParts } from './nodes-to-ask.ts';
+
+const leaseCount = (count: number) => `${count.toLocaleString('en-US')} lease${count === 1 ? '' : 's'}`;
+const titleOf = (by: string) => `Revoke the leases of ${by}`;
+const unattributedNote = (count: number) =>
+  count > 0 && `Not included: ${leaseCount(count)} whose grantor is unknown, as after an upgrade or a restore.`;
+
+export async function previewRevocation(
+  { nodesFor }: DataParts,
+  asked: RevocationQuestion,
+): Promise<RevocationPreview> {
+  const { by } = asked;
+  const { value } = await askNodes(await nodesFor(asked), (client) =>
+    client.inspect('GrantedLeases', { by, serializable: false }),
+  );
+  const { grantors, grantedUpTo, lockKeys, renewed } = value;
+  const total = grantors.reduce((sum, { leases }) => sum + leases, 0);
+  return {
+    title: titleOf(by),
+    runs: [
+      ...grantors.map(({ name, leases }) => `Revoke ${leaseCount(leases)} granted by ${name}.`),
+      ...(value.keyCount > 0 ? [`Delete the ${keyCount(value.keyCount)} attached to them.`] : []),
+    ],
+    refusals: [],
+    warnings: [
+      renewed > 0 && `This includes ${leaseCount(renewed)} renewed at least once, which may still be in use.`,
+      lockKeys > 0 &&
+        `This deletes ${keyCount(lockKeys)} of locks or elections. A holder that is still running may keep working beside the next holder.`,
+      total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
+      unattributedNote(value.unattributed),
+    ].filter((warning) => warning !== false),
+    plan: { by, grantedUpTo, total },
+    grantors,
+    keyCount: value.keyCount,
+    keys: value.keys.map(textOfRaw),
+  };
+}
+
+export async function revocationStep(
+  { nodesFor, audit }: DataParts,
+  step: RevocationStep,
+): Promise<RevocationProgress> {
+  const { plan, why, before } = step;
+  const title = titleOf(plan.by);
+  const nodes = await nodesFor({ ...step, why: why ?? title });
+  const { operationId, revoked: revokedBefore } = before ?? { operationId: newId('a'), revoked: 0 };
+  const about = { operationId, kind: 'leaseRevoke', title, cluster: nodes.cluster, why };
+  const standing = (revoked: number) => `Revoked ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
+  if (before === null) audit.progress(about, { result: 'unknown', outcome: standing(0) });
+  try {
+    const check = 'Once a majority works, revoke the leases of this client again.';
+    const { value } = await askNodes({ ...nodes, mayChange: true, check }, (client) => client.revokeGranted(plan));
+    const { isComplete, remaining } = value;
+    const revoked = revokedBefore + value.revoked;
+    const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
+    audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });
+    return { operationId, revoked, remaining, isComplete, outcome };
+  } catch (error) {
+    const cause = failureOf(error);
+    const message = `${standing(revokedBefore)} The next batch failed: ${cause.message}`;
+    const failure = new FailureError({ ...cause, message }, { cause: error });
+    const result = cause.kind === 'changeUnknown' ? 'unknown' : 'failed';
+    audit.progress(about, { result, outcome: message, failure: failure.failure });
+    throw failure;
+  }
+}
+
+function outcomeOf(by: string, { revoked, remaining, unattributed }: RevokedLeases): string {
+  return [
+    `Revoked ${leaseCount(revoked)} of ${by}.`,
+    remaining > 0 && `It has granted ${leaseCount(remaining)} since the preview: stop the client, then revoke again.`,
+    unattributedNote(unattributed),
+  ]
+    .filter((sentence) => sentence !== false)
+    .join(' ');
+}

@@ -1,0 +1,76 @@
+/** Writes one page of an undo. Keys that have changed since it was planned are not written; the next page leaves them out. */
+import { RangeRequest, type RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { type InspectionAnswer, SHOWN_BYTES } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import { undoGroups } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { WrittenKeys } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { deletion, putting, unchangedSince } from './guarded-change.ts';
+
+type Page = InspectionAnswer<'Undo'>;
+type Write = Page['writes'][number];
+
+const NOTHING: WrittenKeys = { written: 0, revision: 0 };
+
+export async function writePage(client: EtcdClient, page: Page, isAtomic: boolean): Promise<WrittenKeys> {
+  const { writes, revision } = page;
+  if (writes.length === 0) return NOTHING;
+  if (!isAtomic) return writeCompared(client, writes);
+  if (revision === undefined)
+    throw new EtcdCallError('refused', 'it cannot check keys atomically', { refusal: 'unknownMethod' });
+  return client.writeUnchanged(revision, writes.map(operationOf)).catch(planAgain);
+}
+
+/** The history was compacted after the page was planned. The next plan fails if it no longer has the earlier values. */
+function planAgain(error: unknown): WrittenKeys {
+  if (error instanceof EtcdCallError && error.refusal === 'compacted') return NOTHING;
+  throw error;
+}
+
+/** For clusters with nodes of 0.4.0. A key that has changed keeps its whole group from being written. */
+async function writeCompared(client: EtcdClient, writes: readonly Write[]): Promise<WrittenKeys> {
+  const groups = undoGroups(writes);
+  const success = groups.map((group) =>
+    nested(
+      group.map(operationOf),
+      group.map((one) => unchangedSince(keyOf(one), one.modRevision)),
+    ),
+  );
+  const { header, responses } = await client.txn({ compare: [], success, failure: [] });
+  const isWritten = responses.map(({ response }) => response?.$case === 'responseTxn' && response.value.succeeded);
+  return { written: groups.filter((_, at) => isWritten[at]).flat().length, revision: Number(header?.revision) };
+}
+
+/**
+ * Nodes of 0.4.0 also plan writes to keys with a live lease. This removes them. Such a node would offer them again and
+ * again, so the page ends after its first write if that is one of them.
+ */
+export async function withoutLeasedKeys(client: EtcdClient, page: Page): Promise<Page> {
+  const [first] = page.writes;
+  if (first === undefined) return page;
+  const reads = page.writes.map(
+    (one): RequestOp => ({
+      request: { $case: 'requestRange', value: RangeRequest.create({ key: keyOf(one), keysOnly: true }) },
+    }),
+  );
+  const success = undoGroups(reads).map((group) => nested(group));
+  const { responses } = await client.txn({ compare: [], success, failure: [] });
+  const isLeased = responses
+    .flatMap(({ response }) => (response?.$case === 'responseTxn' ? response.value.responses : []))
+    .map(({ response }) => response?.$case === 'responseRange' && response.value.kvs.some(({ lease }) => lease !== 0n));
+  const writes = page.writes.filter(({ lease }, at) => lease === null && !isLeased[at]);
+  if (writes[0] === first) return { ...page, writes };
+  const liveLease = { count: 1, keys: [first.key.slice(0, SHOWN_BYTES)] };
+  return { ...page, writes, next: `${first.key}\0`, tallies: { ...page.tallies, liveLease } };
+}
+
+const keyOf = ({ key }: Write) => Buffer.from(key, 'latin1');
+
+function nested(success: RequestOp[], compare: ReturnType<typeof unchangedSince>[] = []): RequestOp {
+  return { request: { $case: 'requestTxn', value: { compare, success, failure: [] } } };
+}
+
+function operationOf(write: Write): RequestOp {
+  const key = keyOf(write);
+  return write.value === null ? deletion(key) : putting({ key, value: Buffer.from(write.value, 'base64') });
+}

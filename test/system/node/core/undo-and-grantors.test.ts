@@ -1,0 +1,111 @@
+/** Atomic undo and the grantors of leases change neither log nor snapshots in a way that 0.4.0 would notice. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { LEASE_GRANTORS_FILE } from '../../../../cluster-node/storage/notes.ts';
+import { runRevocation } from '../../../../electron/contract/client-leases.ts';
+import { runUndo } from '../../../../electron/contract/key-undo.ts';
+import { putting } from '../../../../electron/engine/changes/kv/guarded-change.ts';
+import { nodeBundle } from '../../../fixtures/built.ts';
+import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
+import { until } from '../../../fixtures/until.ts';
+import { clusterId, dataConsole } from '../data-console.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+const by = '127.0.0.1';
+type Console = Awaited<ReturnType<typeof dataConsole>>;
+
+async function restart(cluster: TestCluster, nodes: TestNode[], bundle = nodeBundle) {
+  await Promise.all(nodes.map((node) => node.kill()));
+  for (const node of nodes) node.start(node.configPath, bundle);
+  return cluster.level();
+}
+
+async function grantUntilSnapshot(cluster: TestCluster, { clients: [client] }: Console): Promise<void> {
+  const slot = (await cluster.level())[0]?.appliedUpTo ?? 0;
+  for (let round = 0; round < 8; round++) await Promise.all(Array.from({ length: 128 }, () => client.grantLease(3600)));
+  for (const node of cluster.nodes) await until('a snapshot', async () => (await node.sample()).snapshotSlot > slot);
+}
+
+/** Undoes a bad write and a change of leader, of which only the first may be taken back. Returns the preview. */
+async function undoBesideLeases({ kv, clients: [client] }: Console, prefix: string) {
+  const write = async (value: string, names: string[]) => {
+    const lease = await client.grantLease(3600);
+    const success = names.map((name) =>
+      putting({ key: Buffer.from(prefix + name), value: Buffer.from(value), lease: name === 'limits' ? 0n : lease }),
+    );
+    return Number((await client.txn({ compare: [], success, failure: [] })).header?.revision);
+  };
+  await write('a', ['leader', 'limits']);
+  const revision = await write('b', ['leader', 'limits', 'member']);
+  const preview = await kv.previewUndo({
+    clusterId,
+    prefix,
+    seen: null,
+    target: { kind: 'revisions', spans: [[revision, revision]] },
+  });
+  const liveLease = { count: 2, keys: [`${prefix}leader`, `${prefix}member`] };
+  for await (const { next, tallies } of runUndo((step) => kv.undo(step), { clusterId, plan: preview.plan, why: null }))
+    if (next === null) expect(tallies).toMatchObject({ changes: { count: 1 }, liveLease });
+  const values: string[] = [];
+  for await (const { value } of client.listPrefix(prefix)) values.push(Buffer.from(value).toString());
+  expect(values).toEqual(['b', 'a', 'b']);
+  return preview;
+}
+
+it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
+  'upgrades from 0.4.0 and downgrades again, with %o',
+  async (settings) => {
+    const cluster = await createTestCluster(3, { snapshotRule, ...settings });
+    onTestFinished(() => cluster.close());
+    const released = releasedBundle(COMMIT_OF['0.4.0']);
+    const console = await dataConsole(cluster);
+    await restart(cluster, cluster.nodes, released);
+    expect((await undoBesideLeases(console, 'old/')).warnings.join()).toMatch(/node-1 runs an older release.*weaker/);
+    await expect(console.leases.previewRevokeBy({ clusterId, by })).rejects.toMatchObject({
+      failure: { kind: 'nodeTooOld' },
+    });
+
+    await restart(cluster, [cluster.node(1)]);
+    await grantUntilSnapshot(cluster, console);
+    expect((await undoBesideLeases(console, 'mixed/')).warnings.join()).toMatch(/node-2 and node-3 run an older/);
+
+    await restart(cluster, cluster.nodes);
+    expect((await undoBesideLeases(console, 'new/')).plan.isAtomic).toBe(true);
+    const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
+    const { revoked } = await runRevocation(
+      (step) => console.leases.revokeBy(step),
+      { clusterId, plan, why: null },
+      () => true,
+    );
+    expect(revoked).toBeGreaterThan(1024);
+
+    // The downgraded nodes execute those entries from their logs, and compare their next snapshot with that of node-1.
+    await restart(cluster, cluster.nodes.slice(1), released);
+    await grantUntilSnapshot(cluster, console);
+    const samples = await restart(cluster, [cluster.node(1)], released);
+    expect(samples.flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+    for (const node of cluster.nodes) {
+      expect(node.log).not.toMatch(/differs|diverged/i);
+      expect(await cluster.missingWrites(node, new Map([['new/limits', 'a']]))).toEqual([]);
+    }
+  },
+);
+
+it('keeps grantors through a crash of all nodes, and gets lost ones from a peer', async () => {
+  const cluster = await createTestCluster(3, { snapshotRule });
+  onTestFinished(() => cluster.close());
+  await cluster.begin();
+  const console = await dataConsole(cluster);
+  await grantUntilSnapshot(cluster, console);
+  for (const { dir } of cluster.nodes.slice(0, 2)) rmSync(join(dir, 'data', LEASE_GRANTORS_FILE));
+  await restart(cluster, cluster.nodes);
+  for (const client of console.clients)
+    await until('all grantors', async () => {
+      const { grantors } = await client.inspect('GrantedLeases', { by, serializable: true });
+      return grantors[0]?.leases === 1024;
+    });
+});
