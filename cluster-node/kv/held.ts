@@ -16,6 +16,9 @@ export interface Held {
   readonly unusedBytes: number;
   /** Approximate size of the index of keys and of the leases, which are in the JavaScript heap. */
   readonly heapBytes: number;
+  readonly leases: number;
+  /** The leases' part of `heapBytes`. */
+  readonly leaseBytes: number;
   /** Slabs, heap, the index by revision and the stamps together: what the quota counts. */
   readonly totalBytes: number;
 }
@@ -35,5 +38,6 @@ export function heldBy({ size: keys, keyBytes }: OrderedMap<number>, store: Stor
   const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + store.leases.heldBytes;
   const indexBytes = store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;
   const totalBytes = versionBytes + heapBytes + indexBytes + store.stamps.bytes;
-  return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes };
+  const { size: leases, heldBytes: leaseBytes } = store.leases;
+  return { keys, versions, leases, leaseBytes, versionBytes, unusedBytes, heapBytes, totalBytes };
 }

@@ -48,6 +48,7 @@ import { nodeGlance } from '../server/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
 import { startGate } from './start-gate.ts';
 import { startRecording } from './start-recording.ts';
+import { startSharing } from './start-sharing.ts';
 import { startTurns } from './start-turns.ts';
 import { hasServed } from '../shared/contract/cluster/generation.ts';
 import { residentBytes } from '../server/process/resident-bytes.ts';
@@ -89,6 +90,7 @@ export class SynodNode {
   readonly #alerts: NodeAlerts;
   readonly #backups: ReturnType<typeof startBackups>;
   readonly #turns: ReturnType<typeof startTurns>;
+  readonly #sharing: ReturnType<typeof startSharing>;
   readonly #ticker: Ticker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -135,6 +137,7 @@ export class SynodNode {
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
+        else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
         else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
@@ -223,7 +226,8 @@ export class SynodNode {
     });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
     this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
-    this.#serving = new ServingWatch({ ...parts, status: following.status });
+    this.#sharing = startSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
+    this.#serving = new ServingWatch({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
     this.#sampler = this.#startRecording();
     const glance = () => this.#glance();
     this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
@@ -264,6 +268,7 @@ export class SynodNode {
         boot: this.#boot,
         alerts: this.#alerts,
         turns: this.#turns,
+        sharing: this.#sharing,
         faults: this.#faults,
         handover: this.#handover,
         placement: this.#placement,
@@ -324,6 +329,7 @@ export class SynodNode {
     this.#links.tick(nowMs);
     this.#placement.tick(nowMs);
     this.#turns.tick(nowMs);
+    this.#sharing.tick(nowMs);
     const isSweeping = this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#ticker.shortestMs);
     this.#memory.look(this.#state.machine.held, nowMs);
     this.#parts.largeWrites.look(this.#state.machine);

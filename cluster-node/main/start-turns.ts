@@ -69,7 +69,7 @@ async function works({ port, glance }: Running, isStop: boolean): Promise<boolea
   return votes && faultySlots === 0 && (isStop || faults.length === 0) && writePendingMs < DISK_HANGS_AFTER_MS;
 }
 
-function textAt(path: string): string | null {
+export function textAt(path: string): string | null {
   try {
     return readFileSync(path, 'utf8');
   } catch {

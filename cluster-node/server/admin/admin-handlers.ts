@@ -26,6 +26,7 @@ export interface AdminParts extends AcceptorSources {
     release(nodeId: string, isForced: boolean, turnId?: string): Promise<TurnResult>;
   };
   readonly host: Pick<HostWatch, 'acceptDrives'>;
+  readonly sharing: { readonly limit: AdminHandlers['limitClient'] };
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
@@ -45,6 +46,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     sample: () => ({ ...parts.glance(), ...parts.meters.takePercentiles() }),
     glance: () => parts.glance(),
     traffic: () => parts.port.meter.traffic(Date.now()),
+    limitClient: (order) => parts.sharing.limit(order),
     prefixSizes: () => prefixSizes(parts.port.machine),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
     transferLeadership: ({ target, timeoutMs, isPassing }) => {

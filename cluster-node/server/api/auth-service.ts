@@ -29,13 +29,15 @@ export function authMethods(port: NodePort, tokens: Tokens): [string, UnaryMetho
 function login(port: NodePort, tokens: Tokens): UnaryMethod {
   const headers = new Headers(port);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  return unary(codecs, async ({ name, password }, { timeoutMs, caller }) => {
+  return unary(codecs, async ({ name, password }, { timeoutMs, caller, counted }) => {
     await port.readBarrier(timeoutMs, caller).catch(explain);
     const { auth } = port.machine.admin;
     if (!auth.isEnabled) fail(etcdErrors.authNotEnabled);
     const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
     if (hash === null) fail(authErrors.noPasswordUser);
-    if (hash === undefined || !(await port.passwords.matches(password, hash).catch(explain))) fail(authErrors.failed);
+    const owner = { key: counted.who.key, client: { ...counted.who.client, user: name } };
+    if (hash === undefined || !(await port.passwords.matches(password, hash, owner).catch(explain)))
+      fail(authErrors.failed);
     const token = await tokens.issue(name, hash).catch(explain);
     return { header: headers.now(), token };
   });

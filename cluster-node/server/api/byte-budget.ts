@@ -1,25 +1,37 @@
+export interface Budget {
+  /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
+  readonly usedRatio: number;
+  /** Less than a quarter is free, and this holder should leave it to others. */
+  readonly isScarce: boolean;
+  /** Returns false and takes nothing if there is no room. */
+  take(amount: number): boolean;
+  give(amount: number): void;
+}
+
 /**
  * A limit on the bytes held at once. Callers must return what they take. A sub-budget also takes from all its parents.
  */
-export class ByteBudget {
-  readonly #wholes: readonly ByteBudget[];
+export class ByteBudget implements Budget {
+  readonly #wholes: readonly Budget[];
   readonly #bytes: number;
   #left: number;
 
-  constructor(bytes: number, ...wholes: readonly ByteBudget[]) {
+  constructor(bytes: number, ...wholes: readonly Budget[]) {
     this.#bytes = bytes;
     this.#left = bytes;
     this.#wholes = wholes;
   }
 
-  /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
   get usedRatio(): number {
     let ratio = 1 - this.#left / this.#bytes;
     for (const whole of this.#wholes) ratio = Math.max(ratio, whole.usedRatio);
     return ratio;
   }
 
-  /** Returns false and takes nothing if fewer bytes are left. */
+  get isScarce(): boolean {
+    return this.#left < this.#bytes / 4 || this.#wholes.some(({ isScarce }) => isScarce);
+  }
+
   take(bytes: number): boolean {
     if (bytes > this.#left) return false;
     for (const whole of this.#wholes) {
@@ -44,11 +56,11 @@ export class ByteBudget {
  * taken.
  */
 export class ByteAccount {
-  readonly #budget: ByteBudget;
+  readonly #budget: Budget;
   #taken = 0;
   #isClosed = false;
 
-  constructor(budget: ByteBudget) {
+  constructor(budget: Budget) {
     this.#budget = budget;
   }
 
@@ -59,7 +71,7 @@ export class ByteAccount {
 
   /** Less than a quarter of the budget is free. Long-lived streams leave that quarter to calls. */
   get isScarce(): boolean {
-    return this.#budget.usedRatio > 0.75;
+    return this.#budget.isScarce;
   }
 
   take(bytes: number): boolean {

@@ -5,6 +5,8 @@
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { Client } from '../../shared/contract/clients/client-calls.ts';
+import { sumHoldings } from '../../shared/contract/clients/holdings.ts';
 import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import {
   type ClusterSettings,
@@ -21,12 +23,14 @@ import { Newcomers } from '../net/newcomers.ts';
 import { admission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
-import { ByteBudget } from './byte-budget.ts';
 import { countCalls } from './call-counting.ts';
 import { callersOn, needsLeader } from './caller.ts';
 import { watchExpiry } from './certificate-expiry.ts';
+import { ClientAccounts } from './client-accounts.ts';
+import { LASTING_SHARE } from './client-connection.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
+import { FairSharing } from './fair-sharing.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { guarded } from './guard.ts';
 import { Http2Connection } from './http2/connection.ts';
@@ -41,13 +45,13 @@ import { listenLocally } from './local-socket.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
+import { OpenConnections } from './open-connections.ts';
 import { OpenConversations } from './open-conversations.ts';
 import { PlainEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
 import { type OnRefused, watchHandshakes } from './refused-handshakes.ts';
 import { snapshotMethods } from './snapshot-service.ts';
 import { Tokens } from './tokens.ts';
-import { TalkTime, Turns } from './turns.ts';
 import { watchMethods } from './watch-service.ts';
 
 export type ClientTls = TlsTexts;
@@ -57,6 +61,7 @@ export interface ClientServer {
   readonly listener: Server;
   /** For injected faults. The unix socket is not behind it. */
   readonly filter: ClientFilter;
+  readonly sharing: FairSharing;
   /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
   /** Also serves on this unix socket (local-socket.ts). Rejects with the system's error. */
@@ -74,8 +79,6 @@ const MAX_TIMEOUT_MS = 7000;
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 /** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
-/** Share of the byte budget that long-lived streams may use; the rest is left to calls. */
-const LASTING_SHARE = 0.5;
 
 export interface ClientBounds extends RequestLimits {
   /**
@@ -83,7 +86,7 @@ export interface ClientBounds extends RequestLimits {
    * their answer is built. One answer is built at a time, and needs up to twice its size while it is being built.
    */
   readonly keptBytes: number;
-  /** Budget of a single connection, so that one client cannot take everything. */
+  /** Budget of a single connection. */
   readonly keptBytesOfOne: number;
   /** A call whose client neither sends nor reads anything is reset after 1 to 1.5 times this long. */
   readonly stalledMs: number;
@@ -125,6 +128,17 @@ export function createClientServer(
   const openConversations = new OpenConversations();
   const hasLeader = () => port.status().believedLeader !== 0;
   const tokens = new Tokens(port, Date.now);
+  const accounts = new ClientAccounts({
+    connections: bounds.connections,
+    bytes: bounds.keptBytes,
+    lastingBytes: bounds.keptBytes * LASTING_SHARE,
+  });
+  const openConnections = new OpenConnections(accounts, bounds.keptBytesOfOne);
+  const isBlocked = (client: Client) => sharing.limits.blocks(client);
+  const sharing: FairSharing = new FairSharing(port, () => {
+    openConversations.endBlocked(isBlocked);
+    openConnections.closeSurplus(isBlocked);
+  });
   const methods = guarded(port, {
     methods: new Map([
       ...kvMethods(port, bounds),
@@ -141,42 +155,40 @@ export function createClientServer(
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
-      ...watchMethods(port, bounds.progressMs),
+      ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
       ...keepAliveMethods(port),
       ...lockMethods(port, bounds.maxRequestBytes),
     ]),
   });
   const service = {
-    ...methods,
+    ...sharing.wrap(methods),
     openConversations,
     limits: { maxMessageBytes: bounds.maxRequestBytes + MESSAGE_OVERHEAD_BYTES, maxTimeoutMs: MAX_TIMEOUT_MS },
     refuse: (headers: RequestHeaders) => (needsLeader(headers) && !hasLeader() ? etcdErrors.noLeader : null),
   };
   const connections = new Set<Http2Connection>();
-  const budget = new ByteBudget(bounds.keptBytes);
-  const turnsOfClients = new Turns(new TalkTime());
-  const lasting = new ByteBudget(bounds.keptBytes * LASTING_SHARE);
-  /** The byte budgets of one client. */
-  const budgetsOfOne = () => {
-    const own = new ByteBudget(bounds.keptBytesOfOne, budget);
-    return { budget: own, lasting: new ByteBudget(bounds.keptBytesOfOne * LASTING_SHARE, own, lasting) };
-  };
   const { meter } = port;
   const countOn = countCalls(meter, methods);
-  const partsOf = (socket: Socket) => ({
-    ...budgetsOfOne(),
-    callerOf: callersOn(socket, { port, tokens }),
-    beginCall: countOn(socket),
-  });
+  meter.holdings = () => sumHoldings([...accounts.holdings(), ...sharing.leases.holdings()]);
+  /** null: the connection is closed. */
+  const partsOf = (socket: Socket) => {
+    if (socket.destroyed) return null;
+    const connection = openConnections.add(socket);
+    if (connection.isWithinShare)
+      return { connection, callerOf: callersOn(socket, { port, tokens }), beginCall: countOn(connection) };
+    onRefused(addressOf(socket), 'overLimit');
+    socket.destroy();
+    return null;
+  };
   const plain = new PlainEndpoint({
     node: port,
-    gatewayFor: (socket) => ({ service, ...partsOf(socket) }),
     onRequest: (socket) => newcomers.admit(socket),
     stalledMs: bounds.stalledMs,
   });
   const onHttp2 = (socket: Socket): void => {
     const own = partsOf(socket);
-    const ownService = { ...service, ...own, turns: new Turns(turnsOfClients) };
+    if (own === null) return;
+    const ownService = { ...service, ...own };
     const connection = new Http2Connection(socket, {
       onReady: () => newcomers.admit(socket),
       onStream: (stream, headers) => {
@@ -190,7 +202,10 @@ export function createClientServer(
   const onRefused: OnRefused = (...refusal) => meter.onHandshakeRefused(...refusal);
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
   const onReport = (socket: TLSSocket) => answerReport(socket);
-  const onHttp1 = (socket: Socket) => plain.serveSocket(socket);
+  const onHttp1 = (socket: Socket) => {
+    const own = partsOf(socket);
+    if (own !== null) plain.serveSocket(socket, { service, ...own });
+  };
   const filter = new ClientFilter();
   const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
   if (tlsTexts) server.on('secureConnection', watchExpiry(tlsTexts, meter.certificates));
@@ -213,11 +228,13 @@ export function createClientServer(
     const isMember = port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot);
     if (isMember && !port.isShut) openConversations.look(hasLeader());
     else openConversations.endAll();
+    openConnections.closeSurplus(isBlocked);
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
   }, bounds.stalledMs / STALL_ROUNDS).unref();
   return {
     listener: server,
     filter,
+    sharing,
     onReportAsked: (answer) => (answerReport = answer),
     listen: (address) =>
       new Promise((resolve, reject) => {

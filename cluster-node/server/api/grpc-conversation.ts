@@ -10,6 +10,7 @@ import { FrameReader, frame, GrpcError, MalformedRequestError, prefixOf } from '
 import type { AnswerEnds } from './grpc-stream.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import type { Talker, Turns } from './turns.ts';
+import { errorCode } from './http2/wire.ts';
 
 /** A service's handler for one call. An error that it throws ends the call. */
 export interface Conversation {
@@ -35,6 +36,8 @@ export interface Speaker {
   end(): void;
   /** Ends the call with a GrpcError's status; any other error becomes an internal error. */
   fail(error: unknown): void;
+  /** Like `fail`, but it frees the call's memory at once, even if the client does not read. */
+  abort(error: unknown): void;
   /** The account for memory held while a request is in progress. */
   readonly room: ByteAccount;
   /** The account for memory that the client may hold indefinitely. */
@@ -145,6 +148,12 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     if (!this.isOpen) return;
     this.#isEnded = true;
     this.#parts.ends.fail(this.#stream, error);
+  }
+
+  abort(error: unknown): void {
+    this.fail(error);
+    // gRPC's clients report this code as ResourceExhausted.
+    this.#stream.reset(errorCode.enhanceYourCalm);
   }
 
   hasRoomFor(messages: number, bytes: number): boolean {

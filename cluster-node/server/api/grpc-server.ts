@@ -7,8 +7,8 @@
 import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { ByteAccount, type ByteBudget } from './byte-budget.ts';
-import type { BeginCall } from './call-counting.ts';
+import { ByteAccount } from './byte-budget.ts';
+import { type BeginCall, RENEWAL_METHOD } from './call-counting.ts';
 import type { Caller, CallerOf } from './caller.ts';
 import { ConversationCall, type ConversationMethod } from './grpc-conversation.ts';
 import {
@@ -27,7 +27,7 @@ import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { LongAnswer } from './long-answer.ts';
 import type { OpenConversations } from './open-conversations.ts';
-import type { Turns } from './turns.ts';
+import type { Allowance } from './client-connection.ts';
 
 export interface Call {
   readonly caller: Caller;
@@ -58,17 +58,13 @@ export interface GrpcService {
   readonly streams: ReadonlyMap<string, StreamingMethod>;
   readonly conversations: ReadonlyMap<string, ConversationMethod>;
   readonly openConversations: OpenConversations;
-  /** Schedules this client's calls. */
-  readonly turns: Turns;
   readonly limits: GrpcLimits;
   readonly callerOf: CallerOf;
   readonly beginCall: BeginCall;
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
-  /** The budget for memory that a stream holds until it is closed. */
-  readonly budget: ByteBudget;
-  /** The part of `budget` for memory that the client may hold indefinitely. */
-  readonly lasting: ByteBudget;
+  /** `beginCall` makes the allowance of the call's client the current one. */
+  readonly connection: { readonly current: Allowance };
 }
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
@@ -118,15 +114,17 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     return endWithStatus(stream, counted, { code: grpcCode.unimplemented, message: `unknown method ${path}` });
   const refusal = service.refuse(headers);
   if (refusal) return endWithStatus(stream, counted, refusal);
-  const room = new ByteAccount(service.budget);
-  const hasRoom = conversing ? !room.isScarce && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
+  const { budget, lasting, turns } = service.connection.current;
+  const room = new ByteAccount(budget);
+  const mayConverse = conversing && (!room.isScarce || counted.method.name === RENEWAL_METHOD);
+  const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const { maxMessageBytes } = service.limits;
   if (conversing) {
-    const lastingRoom = new ByteAccount(service.lasting);
+    const lastingRoom = new ByteAccount(lasting);
     const onClose = () => service.openConversations.delete(call);
     const parts = { method: conversing, ends: endsOf(counted), room, lastingRoom, maxMessageBytes, onClose };
-    const call = new ConversationCall(stream, { ...parts, caller, counted, turns: service.turns });
+    const call = new ConversationCall(stream, { ...parts, caller, counted, turns });
     service.openConversations.add(call, headers);
     return stream.listen(call);
   }

@@ -19,7 +19,7 @@ export interface AnswerSource {
 }
 
 /** Throws or rejects with GrpcError. */
-export type StreamingMethod = (request: Uint8Array, caller: Caller) => Promise<AnswerSource>;
+export type StreamingMethod = (request: Uint8Array, caller: Caller, counted: CountedCall) => Promise<AnswerSource>;
 
 /** How an answer is begun and ended. */
 export interface AnswerEnds {
@@ -69,10 +69,10 @@ export class StreamingCall implements StreamListener {
   }
 
   onEnd(): void {
-    const { method, caller, ends } = this.#parts;
+    const { method, caller, counted, ends } = this.#parts;
     if (this.#request === null || this.#reader.unreadBytes > 0)
       return ends.fail(this.#stream, new MalformedRequestError('the request ended before its message'));
-    method(this.#request, caller).then(
+    method(this.#request, caller, counted).then(
       (source) => {
         if (!this.#stream.isOpen) return source.close();
         this.#source = source;

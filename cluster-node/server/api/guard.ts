@@ -40,7 +40,7 @@ const CATCH_UP_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
-type Methods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
+export type Methods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
 
 export function guarded(port: NodePort, { methods, streams, conversations }: Methods): Methods {
   const catchUp = (caller: Caller, timeoutMs: number) =>
@@ -64,11 +64,11 @@ export function guarded(port: NodePort, { methods, streams, conversations }: Met
     streams: wrap(
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
-        async (request, caller) => {
+        async (request, caller, counted) => {
           const ready = before(caller, CATCH_UP_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
-          return method(request, caller);
+          return method(request, caller, counted);
         },
     ),
     conversations: wrap(conversations, (method, { needsRoot, isServing }): ConversationMethod => {

@@ -3,6 +3,7 @@
  * small calls wait no longer for a thousand lists than for one.
  */
 import type { Steps } from '../../kv/steps.ts';
+import { FairQueue, NO_CLIENT } from './fair-queue.ts';
 
 /**
  * A put needs four or five turns of the event loop, and waits in each. So reads get only as long as the node's other work
@@ -11,14 +12,13 @@ import type { Steps } from '../../kv/steps.ts';
 const MIN_TURN_MS = 0.1;
 const MAX_TURN_MS = 1;
 
-/** In the order in which they run. */
-const waiting = new Set<() => void>();
+const waiting = new FairQueue<() => void>();
 let isTurnDue = false;
 let askedAtMs = 0;
 
-/** `step` must not throw. A step that is waiting already keeps its place. */
-export function later(step: () => void): void {
-  waiting.add(step);
+/** `step` must not throw. Its `owner` takes turns with the other clients. */
+export function later(step: () => void, owner = NO_CLIENT): void {
+  waiting.push(owner, step);
   if (!isTurnDue) askForTurn();
 }
 
@@ -31,8 +31,7 @@ function askForTurn(): void {
 function takeTurn(): void {
   const nowMs = performance.now();
   const untilMs = nowMs + Math.min(Math.max(nowMs - askedAtMs, MIN_TURN_MS), MAX_TURN_MS);
-  for (const step of waiting) {
-    waiting.delete(step);
+  for (let step = waiting.shift(); step; step = waiting.shift()) {
     step();
     if (performance.now() >= untilMs) break;
   }
@@ -41,7 +40,7 @@ function takeTurn(): void {
 }
 
 /** Runs the first step now and the others later. */
-export function runSteps<Result>(steps: Steps<Result>): Result | Promise<Result> {
+export function runSteps<Result>(steps: Steps<Result>, owner = NO_CLIENT): Result | Promise<Result> {
   const first = steps.next();
   if (first.done) return first.value;
   return new Promise((resolve, reject) => {
@@ -49,11 +48,11 @@ export function runSteps<Result>(steps: Steps<Result>): Result | Promise<Result>
       try {
         const step = steps.next();
         if (step.done) resolve(step.value);
-        else later(next);
+        else later(next, owner);
       } catch (error) {
         reject(error);
       }
     };
-    later(next);
+    later(next, owner);
   });
 }

@@ -1,7 +1,9 @@
 /** An answer that is too large to build at once. Each piece is made when the client has taken the one before. */
 import { later } from './later-steps.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 export interface AnswerContent {
+  readonly owner: KeyedClient;
   /** Size of the whole answer in protobuf. */
   readonly bytes: number;
   readonly protobuf: () => Iterator<Buffer, void>;
@@ -39,7 +41,7 @@ export class LongAnswer {
   onDrained(): void {
     if (this.#sending === null || this.#isStepDue) return;
     this.#isStepDue = true;
-    later(this.#sendNext);
+    later(this.#sendNext, this.#content.owner);
   }
 
   /** Must be called however the call ends, and may be called again. */

@@ -5,8 +5,10 @@
 import { etcdErrors } from '../../kv/errors.ts';
 import { needsLeader } from './caller.ts';
 import type { Speaker } from './grpc-conversation.ts';
-import { GrpcError } from './grpc-frame.ts';
+import { GrpcError, tooManyRequests } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
+import type { Client } from '../../shared/contract/clients/client-calls.ts';
+import { RENEWAL_METHOD } from './call-counting.ts';
 
 /** A leader that is missing only briefly does not end conversations. */
 const LOOKS_WITHOUT_LEADER = 2;
@@ -30,6 +32,16 @@ export class OpenConversations {
     if (this.#looksWithoutLeader < LOOKS_WITHOUT_LEADER) return;
     const { code, message } = etcdErrors.noLeader;
     for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
+  }
+
+  /** Ends watches and waits for locks. Renewals go on, because the loss of a lease cannot be undone. */
+  endBlocked(isBlocked: (client: Client) => boolean): void {
+    for (const speaker of this.#needsLeader.keys()) {
+      const { counted } = speaker;
+      if (counted.method.name === RENEWAL_METHOD || !isBlocked(counted.who.client)) continue;
+      counted.isLimited = true;
+      speaker.abort(tooManyRequests());
+    }
   }
 
   /** The node is stopping or is no longer a member. */

@@ -13,6 +13,7 @@ import type { OperationResult } from '../../kv/execute.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { Watches } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 export class NodeUnavailableError extends Error {
   override readonly name = 'NodeUnavailableError';
@@ -42,7 +43,7 @@ export interface SnapshotSource {
 /** bcrypt. Both reject with NodeUnavailableError while too many wait. */
 export interface Passwords {
   hash(password: string): Promise<string>;
-  matches(password: string, hash: string): Promise<boolean>;
+  matches(password: string, hash: string, owner?: KeyedClient): Promise<boolean>;
 }
 
 /** On whose behalf the node writes or reads. It is left out for the node's own requests. */
@@ -73,6 +74,8 @@ export interface NodePort {
   /** Asks the leader, wherever it is. */
   changeMembers(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome>;
   readonly machine: KeyValueMachine;
+  /** The size at which the database refuses puts. null: unknown yet. */
+  readonly quotaBytes: number | null;
   /** Watchers of keys. They stay when the machine is replaced. */
   readonly watches: Watches;
   readonly passwords: Passwords;

@@ -20,6 +20,7 @@ import type { Answer, Call } from './grpc-server.ts';
 import { runSteps } from './later-steps.ts';
 import { LongAnswer } from './long-answer.ts';
 import { fieldHead, PairEncoder } from '../../kv/pair-encoding.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
 /** A piece ends with the pair that fills it to this size. */
 const PIECE_BYTES = 128 * 1024;
@@ -40,12 +41,16 @@ const OP = { range: 1, txn: 4 };
 interface ReadParts {
   readonly machine: KeyValueMachine;
   readonly headers: Headers;
-  readonly call: Pick<Call, 'keepAnswer'>;
+  readonly call: Pick<Call, 'keepAnswer' | 'counted'>;
 }
 
 /** Like `answerTransaction`, throws or rejects with GrpcError. */
 export function answerRange(parts: ReadParts, request: RangeRequest): Answer | Promise<Answer> {
-  if (request.rangeEnd.length > 0) return runSteps(answerInSteps(parts, (reading) => reading.range(request)));
+  if (request.rangeEnd.length > 0)
+    return runSteps(
+      answerInSteps(parts, (reading) => reading.range(request)),
+      parts.call.counted.who,
+    );
   // Most reads ask for one key, and need neither steps nor a view of the store.
   const result = parts.machine.range(request);
   if (result.kind === 'error') fail(result.error);
@@ -54,7 +59,10 @@ export function answerRange(parts: ReadParts, request: RangeRequest): Answer | P
 }
 
 export function answerTransaction(parts: ReadParts, request: TxnRequest): Answer | Promise<Answer> {
-  return runSteps(answerInSteps(parts, (reading) => reading.transaction(request)));
+  return runSteps(
+    answerInSteps(parts, (reading) => reading.transaction(request)),
+    parts.call.counted.who,
+  );
 }
 
 function* answerInSteps({ machine, headers, call }: ReadParts, begin: (reading: Reading) => ReadSteps): Steps<Answer> {
@@ -67,7 +75,7 @@ function* answerInSteps({ machine, headers, call }: ReadParts, begin: (reading: 
     if (read.kind === 'error') fail(read.error);
     const writer = new AnswerWriter(reading, keep);
     yield* writer.measure(read);
-    answer = writer.answer(read, headers.at(BigInt(reading.revision)));
+    answer = writer.answer(read, headers.at(BigInt(reading.revision)), call.counted.who);
     return answer;
   } finally {
     if (!(answer instanceof LongAnswer)) reading.close();
@@ -118,7 +126,7 @@ class AnswerWriter {
     this.#pieces.set(read, pieces);
   }
 
-  answer(read: Read, header: ResponseHeader): Answer {
+  answer(read: Read, header: ResponseHeader, owner: KeyedClient): Answer {
     if (this.#pairsBytes < PIECE_BYTES) {
       this.#keep(this.#pairsBytes);
       return encoded(this.#response(read, header, true));
@@ -132,6 +140,7 @@ class AnswerWriter {
     this.#keep(this.#largestPiece);
     const close = () => this.#reading.close();
     return new LongAnswer({
+      owner,
       bytes,
       close,
       protobuf: () => this.#inTime(this.#protobuf(parts)),

@@ -139,7 +139,7 @@ interface Watch {
 class Client {
   readonly isOpen = true;
   readonly caller = { denial: () => null, user: () => undefined };
-  readonly counted = { answered: () => {} };
+  readonly counted = { answered: () => {}, addWatches: () => {} };
   readonly room = new ByteAccount(new ByteBudget(2 ** 30));
   readonly lastingRoom = this.room;
   readonly watches = new Map<bigint, Watch>();

@@ -34,11 +34,23 @@ const NO_WATCH_ID = -1n;
 
 const everythingFrom = new Uint8Array(1);
 
+/** Whether the operator's limits allow another watch. */
+type Admits = (counted: Speaker['counted']) => boolean;
+
 /** `progressMs`: interval of progress notifications to idle watchers that request them. */
-export function watchMethods(port: NodePort, progressMs: number): [string, ConversationMethod][] {
+export function watchMethods(
+  port: NodePort,
+  progressMs: number,
+  admits: Admits = () => true,
+): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const batches = new EventBatches(headers);
-  return [['/etcdserverpb.Watch/Watch', (speaker) => new WatchStream({ port, headers, batches, speaker, progressMs })]];
+  return [
+    [
+      '/etcdserverpb.Watch/Watch',
+      (speaker) => new WatchStream({ port, headers, batches, speaker, progressMs, admits }),
+    ],
+  ];
 }
 
 interface WatchStreamParts {
@@ -47,6 +59,7 @@ interface WatchStreamParts {
   readonly batches: EventBatches;
   readonly speaker: Speaker;
   readonly progressMs: number;
+  readonly admits: Admits;
 }
 
 type StreamParts = WatchStreamParts & { readonly held: HeldEvents };
@@ -95,6 +108,7 @@ class WatchStream implements Conversation {
       this.#parts.port.watches.remove(watcher);
       this.#parts.held.drop(watcher);
     }
+    this.#parts.speaker.counted.addWatches(-this.#watchers.size);
     this.#watchers.clear();
   }
 
@@ -102,6 +116,7 @@ class WatchStream implements Conversation {
     const { port, speaker } = this.#parts;
     const range = { key: request.key.length === 0 ? everythingFrom : request.key, rangeEnd: request.rangeEnd };
     const prefix = prefixOfKey(range.key);
+    if (!this.#parts.admits(speaker.counted)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
     if (request.startRevision < 0n) return this.#refuse(prefix, etcdErrors.compacted);
     const denial = speaker.caller.denial((rights) => rights.mayRead(range));
     if (denial !== null) return this.#refuse(prefix, denial, statusText(denial));
@@ -124,6 +139,7 @@ class WatchStream implements Conversation {
     if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
     countRequest(speaker, prefix, null);
     this.#watchers.set(watchId, watcher);
+    speaker.counted.addWatches(1);
     this.#say({ watchId, created: true });
     // That may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
@@ -162,6 +178,7 @@ class WatchStream implements Conversation {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined) return;
     this.#watchers.delete(watchId);
+    this.#parts.speaker.counted.addWatches(-1);
     this.#parts.port.watches.remove(watcher);
     this.#parts.held.drop(watcher);
     this.#parts.speaker.lastingRoom.give(watcher.keptBytes);

@@ -181,6 +181,10 @@ export class ClientPort implements NodePort {
     return this.#parts.state.machine;
   }
 
+  get quotaBytes(): number | null {
+    return this.#parts.memory.quotaBytes;
+  }
+
   /** As in etcd: no lease may expire just because of a failover. */
   get minLeaseSeconds(): number {
     return Math.ceil((1.5 * this.#parts.config.electionTimeoutMs) / 1000);
@@ -237,7 +241,7 @@ export class ClientPort implements NodePort {
 
   #propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     const { pending, loop, meters } = this.#parts;
-    const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
+    const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
     if (refusal) {
       meters.tally.onWriteFailed(refusal.reason);
       return Promise.reject(refusal);
@@ -322,13 +326,14 @@ export class ClientPort implements NodePort {
     return { origin: self.memberSlot, boot, sequence };
   }
 
-  #refusal(): NodeUnavailableError | null {
+  /** Renewals are few, because they are batched, so a backlog does not refuse them. */
+  #refusal(isRenewal = false): NodeUnavailableError | null {
     // A removed member could still forward requests for a while, but its clients should move to the remaining members.
     if (this.isStopping || this.isShut || !this.#isMember() || this.#parts.links.isOvertaken)
       return new NodeUnavailableError('stopping', false);
     const { pending, logDisk, loop } = this.#parts;
     const isBusy = pending.size >= MAX_PENDING_CALLS || logDisk.isBacklogged || loop.isBacklogged;
-    return isBusy ? new NodeUnavailableError('busy', false) : null;
+    return isBusy && !isRenewal ? new NodeUnavailableError('busy', false) : null;
   }
 
   #isMember(): boolean {

@@ -5,15 +5,21 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { NodeUnavailableError, type Passwords } from '../api/port.ts';
 import type { PasswordJob } from './password-thread.ts';
+import { FairQueue, NO_CLIENT } from '../api/fair-queue.ts';
 
 /** A longer queue would not finish before its calls time out. */
 const MAX_WAITING = 64;
+/** Up to this length, a client that has nothing in the queue is still admitted. It does not wait for all of it. */
+const MAX_WAITING_CLIENTS = 256;
 const REMEMBERED_CHECKS = 1024;
 /** bcrypt reads 72 bytes, and no character is shorter than a byte. */
 const READ_CHARACTERS = 73;
 
+type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordJob };
+
 export class ThreadedPasswords implements Passwords {
-  readonly #waiting: PromiseWithResolvers<unknown>[] = [];
+  readonly #waiting = new FairQueue<Task>();
+  #running: Task | undefined;
   /** Running and successful checks by a keyed digest, so that a thousand clients of one user cost one hash. */
   readonly #checks = new Map<string, Promise<boolean>>();
   readonly #digestKey = randomBytes(32);
@@ -23,37 +29,46 @@ export class ThreadedPasswords implements Passwords {
     return String(await this.#ask({ password }));
   }
 
-  matches(password: string, hash: string): Promise<boolean> {
+  matches(password: string, hash: string, owner = NO_CLIENT): Promise<boolean> {
     const job = { password: password.slice(0, READ_CHARACTERS), hash };
     const digest = createHmac('sha256', this.#digestKey).update(JSON.stringify(job)).digest('base64');
     const known = this.#checks.get(digest);
     if (known !== undefined) return known;
     if (this.#checks.size >= REMEMBERED_CHECKS) this.#checks.clear();
-    const check = this.#ask(job).then((answer) => answer === true);
+    const check = this.#ask(job, owner).then((answer) => answer === true);
     const forget = () => this.#checks.delete(digest);
     this.#checks.set(digest, check);
     check.then((isRight) => isRight || forget(), forget);
     return check;
   }
 
-  async #ask(job: PasswordJob): Promise<unknown> {
-    if (this.#waiting.length >= MAX_WAITING) throw new NodeUnavailableError('busy', false);
-    this.#worker ??= this.#start();
-    const answer = Promise.withResolvers<unknown>();
-    this.#waiting.push(answer);
-    this.#worker.postMessage(job);
-    return await answer.promise;
+  async #ask(job: PasswordJob, owner = NO_CLIENT): Promise<unknown> {
+    const maxWaiting = this.#waiting.has(owner) ? MAX_WAITING : MAX_WAITING_CLIENTS;
+    if (this.#waiting.size >= maxWaiting) throw new NodeUnavailableError('busy', false);
+    const task = { ...Promise.withResolvers<unknown>(), job };
+    this.#waiting.push(owner, task);
+    if (this.#running === undefined) this.#runNext();
+    return await task.promise;
+  }
+
+  #runNext(): void {
+    this.#running = this.#waiting.shift();
+    if (this.#running !== undefined) (this.#worker ??= this.#start()).postMessage(this.#running.job);
   }
 
   /** The node is shipped as one file, so the thread runs this same program. */
   #start(): Worker {
     const worker = new Worker(process.argv[1] ?? '', { argv: ['password-thread'], name: 'synod-passwords' });
     let reason = 'no reason is known';
-    worker.on('message', (answer: unknown) => this.#waiting.shift()?.resolve(answer));
+    worker.on('message', (answer: unknown) => {
+      this.#running?.resolve(answer);
+      this.#runNext();
+    });
     worker.on('error', (error) => (reason = String(error)));
     worker.on('exit', () => {
       this.#worker = null;
-      for (const { reject } of this.#waiting.splice(0)) reject(new Error(`the thread for passwords ended: ${reason}`));
+      this.#running?.reject(new Error(`the thread for passwords ended: ${reason}`));
+      this.#runNext();
     });
     worker.unref();
     return worker;

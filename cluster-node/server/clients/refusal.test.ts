@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { ClientsSample } from '../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
-import { clientKey } from '../../shared/contract/clients/traffic.ts';
+import { type ClientsSample, clientKey } from '../../shared/contract/clients/client-calls.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';

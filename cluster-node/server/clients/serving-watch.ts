@@ -16,8 +16,11 @@ import type { NodeMeters } from '../telemetry/sample.ts';
 import { createProber } from './port-probes.ts';
 import { refusalIn } from './refusal.ts';
 import { Stall } from './stall.ts';
+import type { ClientLimits } from '../api/client-limits.ts';
+import { type Holding, topHoldings } from '../../shared/contract/clients/holdings.ts';
 
 const LOOK_MS = 500;
+const REPORTED_HOLDERS = 10;
 
 export interface ServingParts {
   readonly loaded: LoadedConfig;
@@ -26,6 +29,7 @@ export interface ServingParts {
   readonly recorder: Pick<Recorder, 'event'>;
   readonly logger: Logger;
   readonly status: () => CoreStatus;
+  readonly limits: Pick<ClientLimits, 'active'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
 }
 
@@ -37,6 +41,7 @@ export class ServingWatch {
   readonly #stall = new Stall();
   #lookedAtMs = -Infinity;
   #turn = 0;
+  #largeHolders: Holding[] = [];
   #changed = { revision: -1, atMs: 0 };
 
   constructor(parts: ServingParts) {
@@ -51,6 +56,8 @@ export class ServingWatch {
     if (passedMs < LOOK_MS) return;
     this.#lookedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
+    const holders = this.#parts.meters.tally.clients.holdings().filter(({ excessive }) => excessive);
+    this.#largeHolders = topHoldings(holders, REPORTED_HOLDERS);
     const core = this.#parts.status();
     this.#stall.look(core, passedMs);
     // Each node goes round its peers, beginning after itself. So every port is called in every turn, at a cost that
@@ -80,6 +87,8 @@ export class ServingWatch {
       stalledMs: this.#stall.stalledMs,
       ...(lockedOut.length > 0 && { lockedOut }),
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
+      ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
+      limits: this.#parts.limits.active(),
       ...clients.writes.read(clients.nowMs()),
     };
   }

@@ -52,7 +52,10 @@ export class MemoryWatch {
   }
 
   /** Call this often; `nowMs` is monotonic. */
-  look(held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'>, nowMs: number): void {
+  look(
+    held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> & Partial<Pick<Held, 'leases' | 'leaseBytes'>>,
+    nowMs: number,
+  ): void {
     this.#unused?.look(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
@@ -73,11 +76,13 @@ export class MemoryWatch {
         : quota === ofHost
           ? `The host can spare ${formatBytes(quota)}: it allows ${formatBytes(machineBytes)}, and other processes use ${formatBytes(takenBytes)}`
           : 'Keys and leases fill the JavaScript heap';
-    onChange(
-      true,
-      `memory is short: this node holds ${held.versions} versions of ${held.keys} keys, and puts are refused. ${cause}. ` +
-        'Delete what is not needed, then compact the history (etcdctl compaction REVISION)',
-    );
+    const { keys, versions, leases, leaseBytes = 0 } = held;
+    const hasManyLeases = leaseBytes > held.totalBytes / 4;
+    const content = `${hasManyLeases ? `${leases} leases of ${formatBytes(leaseBytes)} and ` : ''}${versions} versions of ${keys} keys`;
+    const remedy = hasManyLeases
+      ? 'Revoke the leases that are not needed'
+      : 'Delete what is not needed, then compact the history (etcdctl compaction REVISION)';
+    onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
   }
 
   #limitsAt(nowMs: number): MemoryLimits {

@@ -20,6 +20,8 @@ import { Random } from '../../fixtures/etcd/random-requests.ts';
 import { until } from '../../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
 import { data, frame, open, settings, uint32s } from './raw-client.ts';
+import { ClientAccounts } from '../../../cluster-node/server/api/client-accounts.ts';
+import { ClientConnection } from '../../../cluster-node/server/api/client-connection.ts';
 
 const firstSeed = Number(process.env['SEED'] ?? 1);
 const seeds = Number(process.env['SEEDS'] ?? 400);
@@ -169,11 +171,9 @@ test('damaged conversations do no harm', async () => {
         true,
       ),
     beginCall: countCalls(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
-      new Socket(),
+      new ClientConnection(new Socket(), new ClientAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
     ),
-    budget,
-    lasting: budget,
-    turns: new Turns(new TalkTime()),
+    connection: { current: { budget, lasting: budget, turns: new Turns(new TalkTime()) } },
   };
   const server = new EchoServer((stream, headers) => serveGrpc(stream, headers, service));
   const port = await server.listen();

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
-import { clientsSampleSchema, totalOf } from '../../../shared/contract/clients/client-calls.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import { clientKey, LISTED_ROWS, trafficSchema } from '../../../shared/contract/clients/traffic.ts';
+import { clientsSampleSchema, totalOf, clientKey } from '../../../shared/contract/clients/client-calls.ts';
+import { LISTED_ROWS, trafficSchema } from '../../../shared/contract/clients/traffic.ts';
 import { type EtcdError, etcdErrors } from '../../../kv/errors.ts';
 import { ClientMeter } from './client-meter.ts';
 import { CountedCall } from './counted-call.ts';

@@ -1,4 +1,6 @@
 /** Counts what happens at the client port: for samples, the flight recorder, Prometheus, and the lists of who called. */
+import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
+import type { Latency } from '../../../shared/contract/calls/sample.ts';
 import {
   type CallOutcome,
   type ClientsSample,
@@ -10,11 +12,9 @@ import {
   outcomeNames,
   RECENT_CALLS_MS,
   refusalNames,
-} from '../../../shared/contract/clients/client-calls.ts';
-import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
-import type { Latency } from '../../../shared/contract/calls/sample.ts';
-import {
   clientKey,
+} from '../../../shared/contract/clients/client-calls.ts';
+import {
   LISTED_ROWS,
   mergeClients,
   mergeTraffic,
@@ -29,6 +29,7 @@ import { Lockouts } from './lockouts.ts';
 import type { MethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
+import { type Holding, topHoldings } from '../../../shared/contract/clients/holdings.ts';
 
 /** Five samples, with room for ticks that come early. */
 const WINDOW_MS = 4500;
@@ -48,6 +49,8 @@ export class ClientMeter implements CallSink {
   readonly certificates = new PresentedCertificates();
   readonly writes = new WriteWatch();
   connections = 0;
+  /** What clients hold now. The server sets it. */
+  holdings: () => Holding[] = () => [];
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly #total = new UsageCounter();
@@ -62,6 +65,7 @@ export class ClientMeter implements CallSink {
   #seconds: Totals[] = [this.totals()];
   #secondBeganAtMs: number;
   #window: TrafficWindow;
+  #listedAtMs = -Infinity;
   /** The last minute, oldest first. */
   #closed: Traffic[] = [];
 
@@ -75,7 +79,7 @@ export class ClientMeter implements CallSink {
     const { method } = call;
     this.#total.add(outcome, call.receivedBytes, call.sentBytes);
     const client = this.#window.add(call, outcome, nowMs);
-    if (outcome === null && !call.isDelivering) return;
+    if (outcome === 'limited' || (outcome === null && !call.isDelivering)) return;
     if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
     // A console needs no user, so it may be served while no client is.
     const isClient = !isConsole(call.who.client);
@@ -146,7 +150,8 @@ export class ClientMeter implements CallSink {
 
   /** The lists of about the last minute. */
   traffic(unixMs: number): Traffic {
-    return { ...mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_ROWS), atUnixMs: unixMs };
+    const lists = mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_ROWS);
+    return { ...lists, holdings: topHoldings(this.holdings(), LISTED_ROWS), atUnixMs: unixMs };
   }
 
   /** Call it once a second. Returns the recorder's figures, and every fifth time the lists unless they are empty. */
@@ -189,7 +194,12 @@ export class ClientMeter implements CallSink {
       if (nowMs - Math.max(servedAtMs ?? -Infinity, failedAtMs ?? -Infinity) > LONGEST_BACK_OFF_MS)
         this.#standings.delete(key);
     this.#window = new TrafficWindow(nowMs, this.#standings);
-    return window.isEmpty ? null : traffic;
+    const holdings = topHoldings(this.holdings(), LISTED_ROWS);
+    // Clients that send nothing are recorded once a minute, unless they hold much.
+    const isDue = holdings.some(({ excessive }) => excessive !== undefined || nowMs - this.#listedAtMs >= MINUTE_MS);
+    if (window.isEmpty && !isDue) return null;
+    this.#listedAtMs = nowMs;
+    return { ...traffic, holdings };
   }
 }
 

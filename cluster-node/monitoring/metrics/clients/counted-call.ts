@@ -14,6 +14,8 @@ const DEADLINE_SHARE = 0.8;
 export interface KeyedClient {
   readonly key: string;
   readonly client: Client;
+  /** Its open watches, if it has an account at the client port. */
+  watches?: number;
 }
 
 export interface CallSink {
@@ -32,6 +34,8 @@ export class CountedCall {
   isDelivering = false;
   /** It changes keys. A transaction does, until it is known to only read. */
   isWrite: boolean;
+  /** An operator's limit refuses the current request. */
+  isLimited = false;
   /** Not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
@@ -65,6 +69,12 @@ export class CountedCall {
   /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
   answered(error: EtcdError | null): void {
     this.#count(error === null ? 'ok' : outcomeOf(error));
+    this.isLimited = false;
+  }
+
+  /** Negative for watches that have ended. */
+  addWatches(count: number): void {
+    if (this.who.watches !== undefined) this.who.watches += count;
   }
 
   /** Only the first of `succeeded`, `failed` and `closed` counts. */
@@ -97,7 +107,7 @@ export class CountedCall {
   }
 
   #count(outcome: CallOutcome | null): void {
-    this.#sink?.count(this, outcome, this.#sink.nowMs());
+    this.#sink?.count(this, outcome !== null && this.isLimited ? 'limited' : outcome, this.#sink.nowMs());
     this.receivedBytes = this.sentBytes = 0;
   }
 }

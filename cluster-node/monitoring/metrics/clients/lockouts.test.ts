@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clientKey } from '../../../shared/contract/clients/traffic.ts';
+import { clientKey } from '../../../shared/contract/clients/client-calls.ts';
 import { type FailureKind, WriteWatch } from './failure-series.ts';
 import { Lockouts } from './lockouts.ts';
 

@@ -1,17 +1,12 @@
 /** The lists of a few seconds. Their size is bounded, whatever clients do. */
-import type {
-  CallOutcome,
-  Client,
-  ClientUsage,
-  HandshakeCounts,
-} from '../../../shared/contract/clients/client-calls.ts';
 import {
-  bytesOf,
+  type CallOutcome,
+  type Client,
+  type ClientUsage,
+  type HandshakeCounts,
   clientKey,
-  type NotedRequest,
-  ranked,
-  type Traffic,
-} from '../../../shared/contract/clients/traffic.ts';
+} from '../../../shared/contract/clients/client-calls.ts';
+import { bytesOf, type NotedRequest, ranked, type Traffic } from '../../../shared/contract/clients/traffic.ts';
 import type { CountedCall, KeyedClient } from './counted-call.ts';
 import { Standing, UsageCounter } from './counter.ts';
 
@@ -106,7 +101,7 @@ export class TrafficWindow {
       const hasRow = this.#prefixes.size < MOST_ROWS || this.#prefixes.has(prefix);
       rowOf(this.#prefixes, hasRow ? prefix : null).add(outcome, receivedBytes, sentBytes);
     }
-    if (outcome === null || !method.isTimed) return client;
+    if (outcome === null || outcome === 'limited' || !method.isTimed) return client;
     const tookMs = nowMs - call.startedAtMs;
     if (this.#slowest.wants(call, tookMs)) this.#slowest.offer(call, tookMs, { outcome, atMs: nowMs });
     if (this.#largest.wants(call, bytesOf(call))) this.#largest.offer(call, bytesOf(call), { outcome, atMs: nowMs });

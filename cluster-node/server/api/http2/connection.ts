@@ -50,6 +50,7 @@ const BLAMELESS = new Set<number>([
   errorCode.cancel,
   errorCode.refusedStream,
   errorCode.internalError,
+  errorCode.enhanceYourCalm,
 ]);
 const NOTHING = Buffer.alloc(0);
 

@@ -16,8 +16,6 @@ const API_PATH = /^\/v\d(beta)?\//;
 
 export interface PlainEndpointOptions {
   readonly node: ObservedNode;
-  /** The caller identity and the budgets for one connection's requests. */
-  readonly gatewayFor: (socket: Socket) => GatewayParts;
   /** An HTTP/1.1 connection has delivered a complete request. */
   readonly onRequest: (socket: Socket) => void;
   /** An HTTP/1.1 request whose client neither sends nor reads anything is ended after 1 to 2 times this long. */
@@ -29,13 +27,14 @@ export class PlainEndpoint {
   readonly #pages: StatusPages;
   readonly #sockets = new Map<Socket, GatewayParts>();
   readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
-    const gateway = this.#sockets.get(request.socket) ?? this.#options.gatewayFor(request.socket);
+    const gateway = this.#sockets.get(request.socket);
+    if (gateway === undefined) return void response.destroy();
     const handle = this.#handlerFor(gateway);
     answerHttp1(
       { request, response },
       {
         maxBytes: maxBodyBytes(gateway),
-        room: new ByteAccount(gateway.budget),
+        room: new ByteAccount(gateway.connection.current.budget),
         stalledMs: this.#options.stalledMs,
         onRefused: (status) => refuseBody(gateway, { path: pathOf(request.url), headers: headersOf(request) }, status),
         handle: (asked, answer) => {
@@ -63,7 +62,7 @@ export class PlainEndpoint {
       { stream, headers },
       {
         maxBytes: maxBodyBytes(gateway),
-        room: new ByteAccount(gateway.budget),
+        room: new ByteAccount(gateway.connection.current.budget),
         handle: this.#handlerFor(gateway),
         onRefused: (status) => refuseBody(gateway, { path: pathOf(headers.get(':path')), headers }, status),
       },
@@ -71,8 +70,8 @@ export class PlainEndpoint {
   }
 
   /** Takes over a connection that does not speak HTTP/2. Anything but HTTP/1.1 closes it. */
-  serveSocket(socket: Socket): void {
-    this.#sockets.set(socket, this.#options.gatewayFor(socket));
+  serveSocket(socket: Socket, gateway: GatewayParts): void {
+    this.#sockets.set(socket, gateway);
     socket.on('close', () => this.#sockets.delete(socket));
     this.#http1.emit('connection', socket);
   }

@@ -7,6 +7,7 @@ import type { ByteAccount } from '../byte-budget.ts';
 import { headerBlock } from '../http2/header-block.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
+import { errorCode } from '../http2/wire.ts';
 
 export interface PlainRequest {
   readonly method: string;
@@ -28,6 +29,8 @@ export interface PlainAnswer {
   begin(status: number, type: string): void;
   write(text: Buffer): void;
   end(): void;
+  /** Ends the answer at once. What was not sent is lost. */
+  destroy(): void;
   /** The whole answer. */
   whole(status: number, type: string, text: Buffer): void;
   /** Everything written has left the send queue. */
@@ -168,6 +171,10 @@ class Http1Answer implements PlainAnswer {
     this.#response.end();
   }
 
+  destroy(): void {
+    this.#response.destroy();
+  }
+
   whole(status: number, type: string, text: Buffer): void {
     this.#response.writeHead(status, { 'content-type': type, 'content-length': text.length }).end(text);
   }
@@ -235,6 +242,10 @@ class Http2Answer implements PlainAnswer {
   end(): void {
     // An empty block of trailers ends the answer.
     this.#stream.end(headerBlock({}));
+  }
+
+  destroy(): void {
+    this.#stream.reset(errorCode.cancel);
   }
 
   whole(status: number, type: string, text: Buffer): void {

@@ -22,7 +22,8 @@ export function asConversation(method: StreamingMethod): ConversationMethod {
       sendNext();
     };
     return {
-      onMessage: (request) => void method(request, speaker.caller).then(begin, (error: unknown) => speaker.fail(error)),
+      onMessage: (request) =>
+        void method(request, speaker.caller, speaker.counted).then(begin, (error: unknown) => speaker.fail(error)),
       onDrained: () => void setImmediate(sendNext),
       onEnd: () => undefined,
       onClose: () => source?.close(),

@@ -4,7 +4,7 @@
  */
 import { etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import type { CountedCall } from '../../../monitoring/metrics/clients/counted-call.ts';
-import { ByteAccount, type ByteBudget } from '../byte-budget.ts';
+import { ByteAccount } from '../byte-budget.ts';
 import type { BeginCall } from '../call-counting.ts';
 import type { Caller, CallerOf } from '../caller.ts';
 import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
@@ -31,8 +31,7 @@ export interface GatewayParts {
   >;
   readonly callerOf: CallerOf;
   readonly beginCall: BeginCall;
-  readonly budget: ByteBudget;
-  readonly lasting: ByteBudget;
+  readonly connection: GrpcService['connection'];
 }
 
 /** False: there is no such call. */
@@ -137,7 +136,7 @@ function sendInPieces({ answer, counted }: Answerable, long: LongAnswer): void {
  */
 function converse(asked: Answering<ConversationMethod>): void {
   const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
-  const lastingRoom = new ByteAccount(parts.lasting);
+  const lastingRoom = new ByteAccount(parts.connection.current.lasting);
   const { openConversations } = parts.service;
   let hasBegun = false;
   let isEnded = false;
@@ -176,6 +175,11 @@ function converse(asked: Answering<ConversationMethod>): void {
       counted.succeeded();
       answer.end();
     },
+    abort: (error) => {
+      const isUnread = speaker.unsentBytes > 0;
+      speaker.fail(error);
+      if (isUnread) answer.destroy();
+    },
     fail: (error) => {
       if (!speaker.isOpen) return;
       isEnded = true;
@@ -201,7 +205,7 @@ function converse(asked: Answering<ConversationMethod>): void {
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
   // A renewal that fails must have an error's status: clients take an answer without a time for a lost lease.
-  if (answer.isLasting && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
+  if (answer.isLasting && !counted.isLimited && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
   try {
     for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
     conversation.onEnd();

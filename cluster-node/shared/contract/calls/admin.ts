@@ -19,6 +19,7 @@ import { prefixSizesSchema, trafficSchema } from '../clients/traffic.ts';
 import { driveBaselineSchema } from '../host/hardware.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
+import { activeLimitSchema, limitOrderSchema } from '../clients/client-limits.ts';
 
 const nothing = z.object({});
 export const nodeEventFields = z.object({
@@ -65,6 +66,11 @@ export const adminCalls = {
   glance: { params: nothing, result: nodeGlanceSchema },
   /** Who called in about the last minute. */
   traffic: { params: nothing, result: trafficSchema },
+  /** Sets or removes a limit, which the node passes on to its peers. Returns the limits that are in effect. */
+  limitClient: {
+    params: limitOrderSchema,
+    result: z.object({ limits: z.array(activeLimitSchema), isStored: z.boolean() }),
+  },
   /** Goes through all keys, about a million a second. */
   prefixSizes: { params: z.object({ timeoutMs: z.number().int().min(50).max(60_000) }), result: prefixSizesSchema },
   /** Events after `afterSequence`, oldest first, at most 500. */

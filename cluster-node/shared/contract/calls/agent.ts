@@ -55,6 +55,7 @@ export const nodeCalls = {
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),
+  limitClient: passedOn(adminCalls.limitClient),
   prefixSizes: passedOn(adminCalls.prefixSizes),
 } as const;
 export type NodeCall = keyof typeof nodeCalls;

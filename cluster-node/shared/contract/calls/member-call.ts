@@ -8,6 +8,7 @@ import { logReportSchema } from '../cluster/log-report.ts';
 import { turnMessageSchema } from '../services/maintenance.ts';
 import { shipperStateSchema } from '../services/shipping.ts';
 import { verifierStateSchema } from '../services/verification.ts';
+import { sharingReportSchema } from '../clients/client-limits.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
@@ -48,6 +49,7 @@ const memberCallSchema = z.union([
   z.object({ shipping: shipperStateSchema }),
   z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
+  z.object({ sharing: sharingReportSchema }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 

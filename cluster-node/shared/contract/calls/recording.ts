@@ -116,6 +116,7 @@ export const nodeFigures = {
   quotaBytes: 'last',
   keys: 'max',
   leases: 'max',
+  limitedCalls: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -35,6 +35,8 @@ export const callOutcomes = {
   timedOut: { isFailure: true, text: 'timed out' },
   /** An internal error, or the alarm CORRUPT. */
   internal: { isFailure: true, text: 'internal error' },
+  /** Refused by a limit that an operator has set, so it raises no alert. */
+  limited: { isFailure: false, text: 'refused by a limit' },
 } as const;
 export type CallOutcome = keyof typeof callOutcomes;
 
@@ -96,6 +98,18 @@ export function clientName({ address, certificate, user }: Client): string {
   if (address === '') return 'other clients';
   const names = [...new Set([certificate ?? [], user ?? []].flat())];
   return names.length === 0 ? address : `${names.join(' as ')} at ${address}`;
+}
+
+export const clientKey = ({ address, certificate, user }: Client) => JSON.stringify([address, certificate, user]);
+
+/** Clients with the same user, or else the same certificate name, share a node as one application. Empty: no name. */
+export const applicationOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
+
+/** The texts by which an operator can select this client: a name, its address, or a name at its address. */
+export function selectorsOf(client: Client): string[] {
+  const { address, certificate, user } = client;
+  const names = [certificate ?? [], user ?? []].flat();
+  return [...new Set([...names, address, ...names.map((name) => `${name} at ${address}`), clientName(client)])];
 }
 
 /** A console: its Data tab, a backup, or a drill's load. It needs no user. */

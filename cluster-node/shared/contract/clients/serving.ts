@@ -4,6 +4,8 @@
  */
 import * as z from 'zod';
 import { type PathState, pathStates, probedPathSchema } from './probes.ts';
+import { activeLimitSchema } from './client-limits.ts';
+import { holdingSchema } from './holdings.ts';
 
 /** Why a client keeps failing. Flight records hold a reason by its position, so add new ones at the end. */
 export const refusalReasons = [
@@ -94,6 +96,10 @@ export const servingReportSchema = z.object({
   writesTimeOutForMs: z.number().min(0).optional(),
   /** Time since this node last acknowledged a write. Missing: never, or unknown. */
   wroteMsAgo: z.number().min(0).optional(),
+  /** Clients that hold a large part of a resource. Missing: none. */
+  largeHolders: z.array(holdingSchema).optional(),
+  /** The operator's limits on clients. Missing: the node is of an earlier release, and enforces none. */
+  limits: z.array(activeLimitSchema).optional(),
 });
 export type ServingReport = z.infer<typeof servingReportSchema>;
 

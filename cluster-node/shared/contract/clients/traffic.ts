@@ -3,6 +3,7 @@ import * as z from 'zod';
 import {
   type ClientUsage,
   type Counts,
+  clientKey,
   clientSchema,
   clientUsageSchema,
   failuresIn,
@@ -11,6 +12,7 @@ import {
   type Usage,
   usageSchema,
 } from './client-calls.ts';
+import { holdingSchema, peakHoldings, sumHoldings, topHoldings } from './holdings.ts';
 
 /**
  * A key's first two folders, such as "/registry/pods/". Empty: the key has no folder. null: the call names no key, or
@@ -43,6 +45,8 @@ export const trafficListsSchema = z.object({
   /** Calls with one answer. Of those with the same client, method and prefix, only the worst. */
   slowest: z.array(requestSchema),
   largest: z.array(requestSchema),
+  /** The largest holders of each resource; for a period, their peaks. Missing for nodes of earlier releases. */
+  holdings: z.array(holdingSchema).optional(),
 });
 
 /** Covers the `spanMs` that end at `atUnixMs`. */
@@ -61,7 +65,7 @@ export function errorsOf({
   calls,
   refusedHandshakes,
 }: Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): number {
-  return failuresIn(calls) + (calls.rejected ?? 0) + totalOf(refusedHandshakes ?? {});
+  return failuresIn(calls) + (calls.rejected ?? 0) + (calls.limited ?? 0) + totalOf(refusedHandshakes ?? {});
 }
 
 export const rankings = { calls: ({ calls }: Usage) => totalOf(calls), bytes: bytesOf, errors: errorsOf };
@@ -75,9 +79,6 @@ export function topOf<Row extends Usage>(rows: readonly Row[], most: number): Ro
   const first = (by: (row: Row) => number) => ranked(rows, by).slice(0, most).filter(by);
   return ranked([...new Set(Object.values(rankings).flatMap(first))], rankings.calls);
 }
-
-export const clientKey = ({ address, certificate, user }: NotedRequest['client']) =>
-  JSON.stringify([address, certificate, user]);
 
 export function addCounts<Name extends string>(a: Counts<Name>, b: Counts<Name>): Counts<Name> {
   const sum = { ...a };
@@ -116,7 +117,7 @@ function worstOf(requests: readonly NotedRequest[], by: (request: NotedRequest) 
   return merged(ranked(requests, by), kindOf, (worst) => worst);
 }
 
-/** Adds up periods of one or several nodes. Each ranking keeps `most` rows. */
+/** Adds up periods of one node. Each ranking keeps `most` rows. */
 export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
   const inOrder = parts.toSorted((a, b) => a.atUnixMs - b.atUnixMs);
   const atUnixMs = inOrder.at(-1)?.atUnixMs ?? 0;
@@ -139,5 +140,15 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     ),
     slowest: worstOf(requests('slowest'), ({ tookMs }) => tookMs).slice(0, most),
     largest: worstOf(requests('largest'), bytesOf).slice(0, most),
+    ...(parts.some(({ holdings }) => holdings) && { holdings: topHoldings(peakHoldings(holdingsIn(parts)), most) }),
   };
+}
+
+const holdingsIn = (parts: readonly Traffic[]) => parts.flatMap(({ holdings = [] }) => holdings);
+
+/** Adds up several nodes, each with its periods. */
+export function mergeNodesTraffic(nodes: readonly (readonly Traffic[])[], most: number): Traffic {
+  const all = mergeTraffic(nodes.flat(), most);
+  const peaks = nodes.flatMap((parts) => peakHoldings(holdingsIn(parts)));
+  return all.holdings ? { ...all, holdings: topHoldings(sumHoldings(peaks), most) } : all;
 }

@@ -55,6 +55,8 @@ export const nodeLayout = {
   alerts: 'alerts.json',
   /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
   maintenance: 'maintenance.json',
+  /** The operator's limits on clients. It is next to `birth` in both places. */
+  clientLimits: 'client-limits.json',
   /** The drives that the node knows, with their baselines. It is next to `birth` in both places. */
   drives: 'drives.json',
   /** What the data lay on at the last reading, and the network cards. It is next to `birth` in both places. */

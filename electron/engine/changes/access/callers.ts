@@ -2,8 +2,13 @@
  * Judges those who called lately by the rules that a change would leave. The nodes count who calls, and note the prefix
  * of a client's slowest and largest requests. So a refusal is certain, but `limited` is no promise. Pure.
  */
-import { type Client, isConsole, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { clientKey, type NotedRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  type Client,
+  isConsole,
+  totalOf,
+  clientKey,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { type NotedRequest } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type JudgedCaller, type Permission, ROOT } from '../../../contract/access.ts';
 import { permissionName } from '../../../contract/access-words.ts';

@@ -65,6 +65,7 @@ export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'reconfigure',
   'injectFault',
   'healFault',
+  'limitClient',
 ]);
 
 /** These take as long as the host is slow. The agent ends them itself if its disk hangs. */

@@ -111,6 +111,7 @@ export class SimulatedAgent {
       ),
       unwatchPorts: ofNode(() => ({ memberSlots: [] })),
       traffic: ofNode(({ parts }) => parts.port.meter.traffic(Date.now())),
+      limitClient: notSimulated,
       testAlerts: notSimulated,
       testBackup: notSimulated,
       injectFault: notSimulated,

@@ -75,6 +75,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
       const source = await (streams.get(path === ETCD_SNAPSHOT ? OWN_SNAPSHOT : path) ?? unknownMethod)(
         message,
         caller,
+        NOT_COUNTED,
       );
       const answers: Uint8Array[] = [];
       for (let next = source.next(); next !== null; next = source.next())

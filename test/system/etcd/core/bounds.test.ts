@@ -214,8 +214,8 @@ test('whoever keeps as many watchers as may be leaves room for the calls of othe
     }
     kept.push(stream.received.filter(({ canceled }) => !canceled).length);
   }
-  // One client has half of what is there for one, and all have half of what is there for all.
-  expect(kept).toEqual([45, 45, 0]);
+  // Watches get half of each budget. One client leaves an eighth of the node's half to other clients.
+  expect(kept).toEqual([45, 35, 0]);
   expect(await get(port)).toBe('0');
   const client = clientOf(`http://127.0.0.1:${port}`);
   closing.push(() => client.close());

@@ -275,8 +275,8 @@ test('what streams keep is given back with them', async () => {
   }
   const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 5000, connectMs: 2000 });
   closing.push(() => channel.close());
-  // It takes nearly all that may be kept.
-  expect(await ask(channel, put('b', 'x'.repeat(270_000)))).toBeTypeOf('object');
+  // It takes nearly all that one client may keep.
+  expect(await ask(channel, put('b', 'x'.repeat(260_000)))).toBeTypeOf('object');
 });
 
 test('a large revision comes in parts where the client wants that, and whole elsewhere', async () => {

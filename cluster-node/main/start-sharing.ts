@@ -1,0 +1,36 @@
+/** Gives fair sharing the peers and the disk of a running node. */
+import { dirname, join } from 'node:path';
+import type { FairSharing } from '../server/api/fair-sharing.ts';
+import { SharingExchange } from '../server/clients/sharing-exchange.ts';
+import type { CoreLoop } from '../server/loop/core-loop.ts';
+import type { PeerLinks } from '../server/loop/peer-links.ts';
+import { nodeLayout } from '../shared/contract/host/host-layout.ts';
+import { writeFileDurably } from '../storage/files.ts';
+import type { NodeParts } from './node-parts.ts';
+import { textAt } from './start-turns.ts';
+
+interface Running {
+  readonly sharing: FairSharing;
+  readonly loop: Pick<CoreLoop, 'status'>;
+  readonly links: Pick<PeerLinks, 'isConnected' | 'sendCall'>;
+}
+
+export function startSharing({ loaded, logger, diskEvents }: NodeParts, { sharing, loop, links }: Running) {
+  const path = join(dirname(loaded.birthPath), nodeLayout.clientLimits);
+  const exchange = new SharingExchange({
+    sharing,
+    peers: () => loop.status().peers.filter(({ member }) => links.isConnected(member)),
+    send: (member, report) => links.sendCall(member, { sharing: report }),
+    stored: textAt(path),
+    write: (text) => {
+      logger.info({ count: sharing.limits.active().length }, 'the limits on clients have changed');
+      return writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
+        logger.warn({ err }, 'cannot store the limits on clients');
+        throw err;
+      });
+    },
+    unixMs: Date.now,
+  });
+  diskEvents.on('durable', (_, tookMs) => exchange.onSync(tookMs));
+  return exchange;
+}

@@ -1,0 +1,118 @@
+/** Accounts for what each connected client holds, and gives it its share of connections, memory and processing time. */
+import { applicationOf, type Client, clientKey, isConsole } from '../../shared/contract/clients/client-calls.ts';
+import type { Holding, Resource } from '../../shared/contract/clients/holdings.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
+import { FairBudget } from './fair-budget.ts';
+import { TalkTime, Turns } from './turns.ts';
+
+/** An application that holds this share of a capacity is reported. One connection can hold half of the memory. */
+const EXCESSIVE_RATIO = 0.4;
+/** Fewer connections are normal, however low the limit is. */
+const MIN_EXCESSIVE_CONNECTIONS = 16;
+
+interface Capacities {
+  readonly connections: number;
+  readonly bytes: number;
+  /** The part of `bytes` that clients may hold indefinitely, mostly in watches. */
+  readonly lastingBytes: number;
+}
+
+type Share = Record<keyof Capacities, FairBudget> & { readonly turns: Turns };
+
+function partOf({ connections, bytes, lastingBytes, turns }: Share): Share {
+  return {
+    connections: connections.part(),
+    bytes: bytes.part(),
+    lastingBytes: lastingBytes.part(),
+    turns: new Turns(turns),
+  };
+}
+
+interface Application {
+  readonly share: Share;
+  accounts: number;
+}
+
+export interface ClientAccount extends KeyedClient {
+  readonly share: Share;
+  readonly application: Application;
+  /** The connections that have used it. It is dropped with the last. */
+  references: number;
+  /** The connections whose latest request was this client's. */
+  connections: number;
+  watches: number;
+  /** It has sent a request other than a probe. */
+  hasCalled: boolean;
+}
+
+export class ClientAccounts {
+  readonly #capacities: Capacities;
+  readonly #whole: Share;
+  readonly #applications = new Map<string, Application>();
+  readonly #accounts = new Map<string, ClientAccount>();
+
+  constructor(capacities: Capacities) {
+    this.#capacities = capacities;
+    this.#whole = {
+      connections: new FairBudget(capacities.connections, 15),
+      bytes: new FairBudget(capacities.bytes, 15),
+      lastingBytes: new FairBudget(capacities.lastingBytes, 7),
+      turns: new Turns(new TalkTime()),
+    };
+  }
+
+  /** Each call needs one call of `release`. */
+  acquire(client: Client): ClientAccount {
+    const key = clientKey(client);
+    const account = this.#accounts.get(key) ?? this.#open({ key, client });
+    account.references += 1;
+    return account;
+  }
+
+  release(account: ClientAccount): void {
+    if (--account.references > 0) return;
+    this.#accounts.delete(account.key);
+    if (--account.application.accounts === 0) this.#applications.delete(applicationOf(account.client));
+  }
+
+  /** Without leases, and without the single connection of a peer's probe. */
+  holdings(): Holding[] {
+    const accounts = [...this.#accounts.values()].filter(({ hasCalled, connections }) => hasCalled || connections > 1);
+    return [...Map.groupBy(accounts, ({ application }) => application).values()].flatMap((same) => {
+      const allConnections = same.reduce((sum, { connections }) => sum + connections, 0);
+      const maxConnections = Math.max(MIN_EXCESSIVE_CONNECTIONS, EXCESSIVE_RATIO * this.#capacities.connections);
+      return same.map((account) => {
+        const { client, connections, watches, share } = account;
+        const excessive = this.#excessiveMemory(account);
+        // A fleet with a few connections from each host is no leak.
+        if (allConnections > maxConnections && connections >= MIN_EXCESSIVE_CONNECTIONS) excessive.push('connections');
+        const row = { ...client, connections, watches, leases: 0, bufferedBytes: bufferedBytesOf(share) };
+        return excessive.length === 0 || isConsole(client) ? row : { ...row, excessive };
+      });
+    });
+  }
+
+  #excessiveMemory({ share, application, watches }: ClientAccount): Resource[] {
+    const { bytes, lastingBytes } = this.#capacities;
+    const hasWatches = watches > 0 && share.lastingBytes.isHeavy;
+    if (hasWatches && application.share.lastingBytes.held > EXCESSIVE_RATIO * lastingBytes) return ['watches'];
+    return share.bytes.isHeavy && bufferedBytesOf(application.share) > (EXCESSIVE_RATIO * bytes) / 2
+      ? ['bufferedBytes']
+      : [];
+  }
+
+  #open(who: KeyedClient): ClientAccount {
+    const name = applicationOf(who.client);
+    const application = this.#applications.get(name) ?? { share: partOf(this.#whole), accounts: 0 };
+    this.#applications.set(name, application);
+    application.accounts += 1;
+    const share = partOf(application.share);
+    const account = { ...who, application, share, references: 0, connections: 0, watches: 0, hasCalled: false };
+    this.#accounts.set(who.key, account);
+    return account;
+  }
+}
+
+function bufferedBytesOf({ bytes, lastingBytes }: Share): number {
+  return bytes.held - lastingBytes.held;
+}

@@ -1,0 +1,72 @@
+/** Charges what a connection holds to its client. The client changes when a request names another user. */
+import type { Socket } from 'node:net';
+import { type Client, isConsole } from '../../shared/contract/clients/client-calls.ts';
+import { addressOf } from '../net/address.ts';
+import { type Budget, ByteBudget } from './byte-budget.ts';
+import { commonNameOf, MOST_NAME_LENGTH } from './caller.ts';
+import type { ClientAccount, ClientAccounts } from './client-accounts.ts';
+import { Turns } from './turns.ts';
+
+/** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
+export const LASTING_SHARE = 0.5;
+
+/** What the requests of one client on one connection draw from. */
+export interface Allowance {
+  /** For memory that a stream holds until it is closed. */
+  readonly budget: Budget;
+  /** The part of `budget` for memory that the client may hold indefinitely. */
+  readonly lasting: Budget;
+  /** Schedules the messages of its conversations. */
+  readonly turns: Turns;
+}
+
+type Binding = Allowance & { readonly account: ClientAccount };
+
+export class ClientConnection {
+  /** Of the client that has sent the latest request. */
+  current: Binding;
+  renewsLeases = false;
+  /** False if its client has used up its share of the connections. */
+  readonly isWithinShare: boolean;
+  readonly #accounts: ClientAccounts;
+  readonly #maxBytes: number;
+  readonly #origin: Omit<Client, 'user'>;
+  readonly #bindings = new Map<string | null, Binding>();
+  #user: string | null = null;
+
+  constructor(socket: Socket, accounts: ClientAccounts, maxBytes: number) {
+    this.#accounts = accounts;
+    this.#maxBytes = maxBytes;
+    this.#origin = { address: addressOf(socket), certificate: commonNameOf(socket).slice(0, MOST_NAME_LENGTH) || null };
+    this.current = this.#bind(null);
+    const { share, client } = this.current.account;
+    const isCharged = !isConsole(client) && share.connections.take(1);
+    this.isWithinShare = isCharged || isConsole(client);
+    this.current.account.connections += 1;
+    socket.once('close', () => {
+      if (isCharged) share.connections.give(1);
+      this.current.account.connections -= 1;
+      for (const { account } of this.#bindings.values()) accounts.release(account);
+    });
+  }
+
+  /** Call it at the start of each request. */
+  identify(user: string | null): ClientAccount {
+    if (user !== this.#user) {
+      this.#user = user;
+      this.current.account.connections -= 1;
+      this.current = this.#bindings.get(user) ?? this.#bind(user);
+      this.current.account.connections += 1;
+    }
+    return this.current.account;
+  }
+
+  #bind(user: string | null): Binding {
+    const account = this.#accounts.acquire({ ...this.#origin, user: user?.slice(0, MOST_NAME_LENGTH) ?? null });
+    const budget = new ByteBudget(this.#maxBytes, account.share.bytes);
+    const lasting = new ByteBudget(this.#maxBytes * LASTING_SHARE, budget, account.share.lastingBytes);
+    const binding = { account, budget, lasting, turns: new Turns(account.share.turns) };
+    this.#bindings.set(user, binding);
+    return binding;
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * The operator's limits on clients, as this node enforces them. The rate of a limit is divided equally among the nodes
+ * that its client currently uses.
+ */
+import { type Client, isConsole, selectorsOf } from '../../shared/contract/clients/client-calls.ts';
+import {
+  type ActiveLimit,
+  type AgedOrders,
+  type LimitOrder,
+  MAX_CLIENT_LIMITS,
+  MAX_LIMIT_TTL_MS,
+} from '../../shared/contract/clients/client-limits.ts';
+
+/** A peer keeps its part of a rate for this long after it has last used it. */
+const PEER_USE_MS = 3000;
+
+interface Limit {
+  readonly order: LimitOrder;
+  readonly setAtMs: number;
+  /** A token bucket that holds the requests of one second. */
+  tokens: number;
+  filledAtMs: number;
+  isInUse: boolean;
+  /** When each peer has last used it, by member slot. */
+  readonly peers: Map<number, number>;
+}
+
+export class ClientLimits {
+  readonly #nowMs: () => number;
+  readonly #onChange: () => void;
+  /** Includes limits that have ended, so that a node which missed their end cannot bring them back. */
+  readonly #limits = new Map<string, Limit>();
+  #matching = new WeakMap<Client, Limit[]>();
+  #lastEndMs = -Infinity;
+
+  constructor(nowMs: () => number, onChange: () => void) {
+    this.#nowMs = nowMs;
+    this.#onChange = onChange;
+  }
+
+  /** It replaces the known order even if that came from a console whose clock is ahead. */
+  set(order: LimitOrder): void {
+    const known = this.#limits.get(order.client)?.order;
+    const isRepeated = known?.version === order.version && known.rate === order.rate && known.ttlMs === order.ttlMs;
+    if (!isRepeated) this.merge([{ ...order, version: Math.max(order.version, (known?.version ?? 0) + 1), ageMs: 0 }]);
+  }
+
+  /** Returns true if an order was new. */
+  merge(orders: AgedOrders): boolean {
+    const nowMs = this.#nowMs();
+    const news = orders.filter(
+      (order) => order.ageMs < MAX_LIMIT_TTL_MS && supersedes(order, this.#limits.get(order.client)?.order),
+    );
+    if (news.length === 0) return false;
+    for (const { ageMs, ...order } of news) {
+      const bucket = { tokens: order.rate, filledAtMs: nowMs, isInUse: false, peers: new Map() };
+      this.#limits.set(order.client, { order, setAtMs: nowMs - ageMs, ...bucket });
+    }
+    const all = [...this.#limits.values()];
+    const ended = all.filter((limit) => endOf(limit) <= nowMs).sort((a, b) => b.order.version - a.order.version);
+    for (const { order } of ended.slice(MAX_CLIENT_LIMITS)) this.#limits.delete(order.client);
+    this.#lastEndMs = Math.max(...all.map(endOf));
+    this.#matching = new WeakMap();
+    this.#onChange();
+    return true;
+  }
+
+  orders(): AgedOrders {
+    return [...this.#limits.values()]
+      .map(({ order, setAtMs }) => ({ ...order, ageMs: Math.round(this.#nowMs() - setAtMs) }))
+      .filter(({ ageMs }) => ageMs < MAX_LIMIT_TTL_MS);
+  }
+
+  active(): ActiveLimit[] {
+    return this.orders()
+      .map(({ client, rate, ttlMs, ageMs }) => ({ client, rate, remainingMs: ttlMs - ageMs }))
+      .filter(({ remainingMs }) => remainingMs > 0);
+  }
+
+  /** Counts one request, unless a limit refuses it. */
+  admits(client: Client, nowMs = this.#nowMs()): boolean {
+    if (nowMs >= this.#lastEndMs) return true;
+    const limits = this.#limitsOf(client, nowMs);
+    for (const limit of limits) refill(limit, nowMs);
+    if (limits.some(({ tokens }) => tokens < 1)) return false;
+    for (const limit of limits) limit.tokens -= 1;
+    return true;
+  }
+
+  blocks(client: Client): boolean {
+    const nowMs = this.#nowMs();
+    return nowMs < this.#lastEndMs && this.#limitsOf(client, nowMs).some(({ order }) => order.rate === 0);
+  }
+
+  /** The limits that requests have met since the last call. */
+  takeInUse(): string[] {
+    const used = [...this.#limits.values()].filter(({ isInUse }) => isInUse);
+    for (const limit of used) limit.isInUse = false;
+    return used.map(({ order }) => order.client);
+  }
+
+  onPeerUse(memberSlot: number, clients: readonly string[]): void {
+    for (const client of clients) this.#limits.get(client)?.peers.set(memberSlot, this.#nowMs());
+  }
+
+  #limitsOf(client: Client, nowMs: number): Limit[] {
+    let limits = this.#matching.get(client);
+    if (limits === undefined) {
+      limits = isConsole(client) ? [] : selectorsOf(client).flatMap((selector) => this.#limits.get(selector) ?? []);
+      this.#matching.set(client, limits);
+    }
+    return limits.filter((limit) => nowMs < endOf(limit));
+  }
+}
+
+const endOf = ({ setAtMs, order }: Limit) => setAtMs + order.ttlMs;
+
+/** Orders with the same version are ranked too, so that all nodes keep the same one. */
+function supersedes(order: LimitOrder, known: LimitOrder | undefined): boolean {
+  return !known || (order.version - known.version || known.ttlMs - order.ttlMs || order.rate - known.rate) > 0;
+}
+
+function refill(limit: Limit, nowMs: number): void {
+  for (const [peer, usedAtMs] of limit.peers) if (nowMs - usedAtMs > PEER_USE_MS) limit.peers.delete(peer);
+  const rate = limit.order.rate / (limit.peers.size + 1);
+  const passedMs = Math.max(0, nowMs - limit.filledAtMs);
+  limit.tokens = Math.min(Math.max(1, rate), limit.tokens + (rate * passedMs) / 1000);
+  limit.filledAtMs += passedMs;
+  limit.isInUse = true;
+}

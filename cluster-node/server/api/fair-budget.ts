@@ -1,0 +1,74 @@
+/**
+ * Divides a capacity among applications, and each application's part among its clients. A holder may take more only
+ * while it holds less than a multiple of what is still free. So the largest holder is refused first, and a holder that
+ * is alone gets all but a reserve. Switches share packet buffers in this way ("dynamic thresholds").
+ */
+import type { Budget } from './byte-budget.ts';
+
+export class FairBudget implements Budget {
+  /** Read-only outside this class. */
+  held = 0;
+  readonly #capacity: number;
+  readonly #multiple: number;
+  readonly #parent: FairBudget | null;
+  /** The number of its parts that hold something. */
+  #holders = 0;
+
+  /** A part that is alone leaves `1 / (multiple + 1)` of the capacity free. */
+  constructor(capacity: number, multiple: number, parent: FairBudget | null = null) {
+    this.#capacity = capacity;
+    this.#multiple = multiple;
+    this.#parent = parent;
+  }
+
+  part(): FairBudget {
+    return new FairBudget(this.#capacity, this.#multiple, this);
+  }
+
+  /** By all holders together. */
+  get usedRatio(): number {
+    return this.#parent?.usedRatio ?? this.held / this.#capacity;
+  }
+
+  get isScarce(): boolean {
+    return this.usedRatio > 0.75 && this.isHeavy;
+  }
+
+  /** It holds at least half as much as the average holder beside it, and so does its parent. */
+  get isHeavy(): boolean {
+    const parent = this.#parent;
+    return parent === null || (this.held > 0 && 2 * this.held * parent.#holders >= parent.held && parent.isHeavy);
+  }
+
+  take(amount: number): boolean {
+    if (amount === 0) return true;
+    let root: FairBudget = this.#parent ?? this;
+    while (root.#parent !== null) root = root.#parent;
+    const free = this.#capacity - root.held;
+    if (amount > free || this.#isOverShare(free)) return false;
+    this.#add(amount);
+    return true;
+  }
+
+  give(amount: number): void {
+    this.#add(-amount);
+  }
+
+  /** In an application that is over its share, light clients may still use half of the reserve. */
+  #isOverShare(free: number): boolean {
+    const parent = this.#parent;
+    if (parent === null) return false;
+    const share = this.#multiple * free;
+    if (parent.#parent === null || parent.held <= share) return this.held > share;
+    return this.isHeavy || parent.held > 2 * share;
+  }
+
+  #add(amount: number): void {
+    const hasHeld = this.held > 0;
+    this.held += amount;
+    const parent = this.#parent;
+    if (parent === null) return;
+    if (hasHeld !== this.held > 0) parent.#holders += hasHeld ? -1 : 1;
+    parent.#add(amount);
+  }
+}

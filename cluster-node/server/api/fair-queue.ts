@@ -1,0 +1,38 @@
+/** A queue that serves applications in turn, the clients of each application in turn, and each client's items in order. */
+import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
+
+/** Owns the work that is not done for a client. */
+export const NO_CLIENT: KeyedClient = { key: '', client: { address: '', certificate: null, user: null } };
+
+export class FairQueue<Item> {
+  size = 0;
+  /** Invariant: no map or list in it is empty. The first entries are served next. */
+  readonly #applications = new Map<string, Map<string, Item[]>>();
+
+  has({ key, client }: KeyedClient): boolean {
+    return this.#applications.get(applicationOf(client))?.has(key) ?? false;
+  }
+
+  push({ key, client }: KeyedClient, item: Item): void {
+    const application = applicationOf(client);
+    const clients = this.#applications.get(application) ?? new Map<string, Item[]>();
+    const items = clients.get(key) ?? [];
+    items.push(item);
+    this.#applications.set(application, clients.set(key, items));
+    this.size += 1;
+  }
+
+  shift(): Item | undefined {
+    for (const [application, clients] of this.#applications)
+      for (const [key, items] of clients) {
+        clients.delete(key);
+        if (items.length > 1) clients.set(key, items);
+        this.#applications.delete(application);
+        if (clients.size > 0) this.#applications.set(application, clients);
+        this.size -= 1;
+        return items.shift();
+      }
+    return undefined;
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * Decides before every method whether a request runs now, waits, or is refused, for gRPC and the gateway alike.
+ * Consoles, probes and lease renewals always run at once.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isConsole } from '../../shared/contract/clients/client-calls.ts';
+import type { SharingReport } from '../../shared/contract/clients/client-limits.ts';
+import { etcdErrors } from '../../kv/errors.ts';
+import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { RENEWAL_METHOD } from './call-counting.ts';
+import { fail } from './calls.ts';
+import { ClientLimits } from './client-limits.ts';
+import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import { tooManyRequests } from './grpc-frame.ts';
+import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import type { Methods } from './guard.ts';
+import { LeaseShares } from './lease-shares.ts';
+import type { NodePort } from './port.ts';
+import { RequestLane } from './request-lane.ts';
+
+/** Clients compete for this long after two of them have sent requests to any nodes. */
+const CONTENDED_MS = 10_000;
+/** How much longer than on an idle cluster a request may take before heavy clients are queued. */
+const TOLERATED_DELAY_MS = 4;
+const SEAT_BYTES = 16 * 1024;
+/** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
+const REFUSAL_DELAY_MS = 1000;
+/** A request with less time left after the queue is not started. */
+const MIN_TIME_LEFT_MS = 50;
+
+const WRITES = /\/(Put|Txn|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
+/** Other methods, such as a login, mostly wait for something else. They hold a seat only while they start. */
+const HOLDS_SEAT = /^\/etcdserverpb\.(KV|Lease)\//;
+
+const nowMs = () => performance.now();
+const isExempt = ({ counts, who }: CountedCall) => !counts || isConsole(who.client);
+
+export class FairSharing {
+  readonly limits: ClientLimits;
+  readonly leases: LeaseShares;
+  /** How long a write takes without load, as disk and network allow. */
+  idleLatencyMs = 0;
+  readonly #port: NodePort;
+  readonly #lanes: Record<'reads' | 'writes', RequestLane>;
+  /** Up to two clients since the last report to the peers. */
+  readonly #active = new Set<string>();
+  readonly #latest = { key: '', atMs: -Infinity };
+  /** The last request of any client other than the latest. */
+  #otherAtMs = -Infinity;
+  #hasLeader = true;
+
+  constructor(port: NodePort, onLimitsChanged: () => void) {
+    this.#port = port;
+    this.limits = new ClientLimits(nowMs, onLimitsChanged);
+    this.leases = new LeaseShares(port);
+    const common = {
+      nowMs,
+      afterTurn: (run: () => void) => void setImmediate(run),
+      targetMs: () => this.idleLatencyMs + TOLERATED_DELAY_MS,
+      // Without a leader, a queue would only keep clients from learning that there is none.
+      isContended: (atMs: number) => this.#hasLeader && atMs - this.#otherAtMs < CONTENDED_MS,
+    };
+    this.#lanes = {
+      reads: new RequestLane({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
+      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 1 }),
+    };
+  }
+
+  /** Call it about twice a second, and send the result to the peers. */
+  report(): Omit<SharingReport, 'orders'> {
+    this.#hasLeader = this.#port.status().believedLeader !== 0;
+    for (const lane of Object.values(this.#lanes)) lane.resume();
+    const active = [...this.#active];
+    this.#active.clear();
+    return { active, inUse: this.limits.takeInUse() };
+  }
+
+  onPeerReport(memberSlot: number, { active, inUse }: Omit<SharingReport, 'orders'>): void {
+    for (const key of active) this.#noteAnywhere(key, nowMs());
+    this.limits.onPeerUse(memberSlot, inUse);
+  }
+
+  /** Counts a request against the operator's limits. If it returns false, the request must be refused. */
+  admits(counted: CountedCall, atMs = nowMs()): boolean {
+    counted.isLimited = !this.limits.admits(counted.who.client, atMs);
+    return !counted.isLimited;
+  }
+
+  wrap({ methods, streams, conversations }: Methods): Methods {
+    return {
+      methods: new Map([...methods].map(([path, method]) => [path, this.#unary(path, method)])),
+      streams: new Map(
+        [...streams].map(([path, method]) => [
+          path,
+          (request, caller, counted) =>
+            this.admits(counted) ? method(request, caller, counted) : refuseLater(Infinity),
+        ]),
+      ),
+      conversations: new Map([...conversations].map(([path, method]) => [path, this.#conversation(method)])),
+    };
+  }
+
+  #unary(path: string, method: UnaryMethod): UnaryMethod {
+    const lane = this.#lanes[WRITES.test(path) ? 'writes' : 'reads'];
+    const holdsSeat = HOLDS_SEAT.test(path);
+    const isGrant = path.endsWith('/LeaseGrant');
+    const run = (request: Uint8Array, call: Call, release: () => void) => {
+      let answer: Answer | Promise<Answer> | undefined;
+      try {
+        return (answer = method(request, call));
+      } finally {
+        if (holdsSeat && answer instanceof Promise) answer.then(release, release);
+        else release();
+      }
+    };
+    return (request, call) => {
+      const { counted } = call;
+      if (isExempt(counted)) return method(request, call);
+      const { who, startedAtMs } = counted;
+      if (!this.admits(counted, startedAtMs) || (isGrant && !this.leases.mayGrant(who.key, startedAtMs)))
+        return refuseLater(call.timeoutMs);
+      this.#note(who.key, startedAtMs);
+      const seats = 1 + Math.floor(request.length / SEAT_BYTES);
+      if (lane.enter(seats, startedAtMs)) return run(request, call, () => lane.leave(seats));
+      return queued(lane, { call, seats }, (rest, release) => run(request, rest, release));
+    };
+  }
+
+  #conversation(method: ConversationMethod): ConversationMethod {
+    return (speaker) => {
+      const { counted } = speaker;
+      if (isExempt(counted)) return method(speaker);
+      // A stream of watches is charged for each watch.
+      if (counted.method.type !== 'bidi_stream') this.admits(counted);
+      else counted.isLimited = counted.method.name !== RENEWAL_METHOD && this.limits.blocks(counted.who.client);
+      if (counted.isLimited) return refusedConversation(speaker);
+      const conversation = method(speaker);
+      return {
+        onMessage: (message) => {
+          this.#note(counted.who.key, nowMs());
+          conversation.onMessage(message);
+        },
+        onDrained: () => conversation.onDrained?.(),
+        onEnd: () => conversation.onEnd(),
+        onClose: () => conversation.onClose(),
+      };
+    };
+  }
+
+  #note(key: string, atMs: number): void {
+    if (this.#active.size < 2) this.#active.add(key);
+    this.#noteAnywhere(key, atMs);
+  }
+
+  #noteAnywhere(key: string, atMs: number): void {
+    const latest = this.#latest;
+    if (key !== latest.key) this.#otherAtMs = latest.atMs;
+    latest.key = key;
+    latest.atMs = atMs;
+  }
+}
+
+function queued(
+  lane: RequestLane,
+  { call, seats }: { readonly call: Call; readonly seats: number },
+  run: (call: Call, release: () => void) => Answer | Promise<Answer>,
+): Promise<Answer> {
+  const queuedAtMs = nowMs();
+  return new Promise((resolve, reject) => {
+    const start = (release: () => void) => {
+      const timeoutMs = call.timeoutMs - (nowMs() - queuedAtMs);
+      try {
+        if (call.counted.counts && timeoutMs >= Math.min(MIN_TIME_LEFT_MS, call.timeoutMs / 2))
+          return resolve(run({ ...call, timeoutMs }, release));
+        release();
+        fail(etcdErrors.timeout);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    lane.submit({ who: call.counted.who, seats, start });
+  });
+}
+
+async function refuseLater(timeoutMs: number): Promise<never> {
+  await sleep(Math.min(REFUSAL_DELAY_MS, Math.floor(timeoutMs / 2)), null, { ref: false });
+  throw tooManyRequests();
+}
+
+function refusedConversation(speaker: Speaker): Conversation {
+  const timer = setTimeout(() => speaker.fail(tooManyRequests()), REFUSAL_DELAY_MS).unref();
+  return { onMessage: () => {}, onEnd: () => {}, onClose: () => clearTimeout(timer) };
+}

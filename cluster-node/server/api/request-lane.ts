@@ -1,0 +1,142 @@
+/**
+ * Limits the requests of one kind that a node executes at once, and queues the others fairly. A request occupies
+ * "seats" by its size, as in Kubernetes' API Priority and Fairness.
+ *
+ * Requests that are being executed wait in queues that know nothing of clients: for the disk, the peers and the event
+ * loop. While clients compete, the limit shrinks until those queues are short. The backlog then waits here, where a
+ * light client passes it.
+ */
+import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
+import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
+import { FairQueue } from './fair-queue.ts';
+
+/** Three quarters of what the core accepts. The rest is left to lease renewals and consoles. */
+export const MAX_SEATS = 3072;
+const SHRINK = 0.75;
+const GROW = 1.2;
+/** A client with fewer seats is not queued. */
+const LIGHT_SEATS = 2;
+
+export interface LaneOptions {
+  readonly minSeats: number;
+  /** The limit always allows this rate, so that a slow disk is not mistaken for overload. */
+  readonly minSeatsPerMs: number;
+  /** The limit shrinks if even the fastest request of a round takes longer. */
+  readonly targetMs: () => number;
+  readonly isContended: (nowMs: number) => boolean;
+  readonly nowMs: () => number;
+  /** Calls back at the end of this turn of the event loop. */
+  readonly afterTurn: (run: () => void) => void;
+}
+
+export interface LaneRequest {
+  readonly who: KeyedClient;
+  readonly seats: number;
+  /** Must not throw, and must call `release` once. */
+  readonly start: (release: () => void) => void;
+}
+
+export class RequestLane {
+  readonly #options: LaneOptions;
+  readonly #queue = new FairQueue<LaneRequest>();
+  readonly #seatsOfClients = new Map<string, number>();
+  readonly #seatsOfApplications = new Map<string, number>();
+  #seats = 0;
+  /** While clients compete. */
+  #limit: number;
+  #finished: { readonly request: LaneRequest; readonly startedAtMs: number }[] = [];
+  #isTurnDue = false;
+  /** A round ends when a request that started in it has finished. */
+  #round = { beganAtMs: 0, fastestMs: Infinity };
+
+  constructor(options: LaneOptions) {
+    this.#options = options;
+    this.#limit = options.minSeats;
+  }
+
+  /** The fast path for a client that is alone. If it returns true, call `leave` later; otherwise use `submit`. */
+  enter(seats: number, nowMs: number): boolean {
+    if (this.#queue.size > 0 || this.#seats >= MAX_SEATS || this.#options.isContended(nowMs)) return false;
+    this.#seats += seats;
+    return true;
+  }
+
+  leave(seats: number): void {
+    this.#seats -= seats;
+    if (this.#queue.size > 0) this.#askForTurn();
+  }
+
+  submit(request: LaneRequest): void {
+    const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit;
+    if (hasRoom || this.#isLight(request.who)) this.#start(request, this.#options.nowMs());
+    else this.#queue.push(request.who, request);
+  }
+
+  /** Call it when the competition may have ended, or no request finishes. */
+  resume(): void {
+    if (this.#queue.size > 0) this.#askForTurn();
+  }
+
+  /** A thousand light clients of one application are not light together. */
+  #isLight(who: KeyedClient): boolean {
+    return (
+      (this.#seatsOfClients.get(who.key) ?? 0) < LIGHT_SEATS &&
+      (this.#seatsOfApplications.get(applicationOf(who.client)) ?? 0) < this.#limit + this.#options.minSeats &&
+      !this.#queue.has(who)
+    );
+  }
+
+  #start(request: LaneRequest, startedAtMs: number): void {
+    this.#charge(request.who, request.seats);
+    // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
+    request.start(() => {
+      this.#finished.push({ request, startedAtMs });
+      this.#askForTurn();
+    });
+  }
+
+  #charge({ key, client }: KeyedClient, seats: number): void {
+    this.#seats += seats;
+    add(this.#seatsOfClients, key, seats);
+    add(this.#seatsOfApplications, applicationOf(client), seats);
+  }
+
+  #askForTurn(): void {
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
+    this.#options.afterTurn(() => this.#takeTurn());
+  }
+
+  #takeTurn(): void {
+    this.#isTurnDue = false;
+    const nowMs = this.#options.nowMs();
+    let latestStartMs = -Infinity;
+    for (const { request, startedAtMs } of this.#finished) {
+      this.#charge(request.who, -request.seats);
+      latestStartMs = Math.max(latestStartMs, startedAtMs);
+    }
+    this.#finished = [];
+    this.#round.fastestMs = Math.min(this.#round.fastestMs, nowMs - latestStartMs);
+    if (latestStartMs >= this.#round.beganAtMs) this.#endRound(nowMs);
+    const limit = this.#options.isContended(nowMs) ? this.#limit : MAX_SEATS;
+    while (this.#seats < limit) {
+      const request = this.#queue.shift();
+      if (request === undefined) return;
+      this.#start(request, nowMs);
+    }
+  }
+
+  #endRound(nowMs: number): void {
+    const { minSeats, minSeatsPerMs, targetMs } = this.#options;
+    const { fastestMs } = this.#round;
+    const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
+    this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, minSeatsPerMs * fastestMs, this.#limit * factor));
+    this.#round = { beganAtMs: nowMs, fastestMs: Infinity };
+  }
+}
+
+function add(counts: Map<string, number>, key: string, amount: number): void {
+  const count = (counts.get(key) ?? 0) + amount;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
+}

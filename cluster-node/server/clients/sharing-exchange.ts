@@ -1,0 +1,116 @@
+/**
+ * Connects a node's fair sharing with the rest of the cluster. Peers learn which clients are active here, because a
+ * flood at one node delays the writes of all. The operator's limits go to the peers and to a file, so they need neither
+ * a quorum nor room in the database.
+ */
+import * as z from 'zod';
+import {
+  type ActiveLimit,
+  agedOrdersSchema,
+  type LimitOrder,
+  type SharingReport,
+} from '../../shared/contract/clients/client-limits.ts';
+import type { FairSharing } from '../api/fair-sharing.ts';
+
+const REPORT_MS = 500;
+/** Limits are sent again this often, in case a message was lost. */
+const REPEAT_MS = 5000;
+/** The idle latency is the lowest estimate of this many reports. */
+const ESTIMATES = 10;
+
+const fileSchema = z.object({ atUnixMs: z.number(), orders: agedOrdersSchema });
+
+export interface ExchangeParts {
+  readonly sharing: Pick<FairSharing, 'limits' | 'report' | 'onPeerReport' | 'idleLatencyMs'>;
+  /** The connected peers. */
+  readonly peers: () => readonly { readonly member: number; readonly roundTripMs: number | null }[];
+  readonly send: (member: number, report: SharingReport) => void;
+  /** What `write` was last given. */
+  readonly stored: string | null;
+  readonly write: (text: string) => Promise<void>;
+  readonly unixMs: () => number;
+}
+
+export class SharingExchange {
+  readonly #parts: ExchangeParts;
+  #reportedAtMs = -Infinity;
+  /** When each connected peer was last sent the limits. */
+  #sentAtMs = new Map<number, number>();
+  #fastestSyncMs = Infinity;
+  #estimatesMs: number[] = [];
+  #written = Promise.resolve(true);
+
+  constructor(parts: ExchangeParts) {
+    this.#parts = parts;
+    const file = parseFile(parts.stored);
+    if (file === null) return;
+    // The clock may have been set back since.
+    const passedMs = Math.max(0, parts.unixMs() - file.atUnixMs);
+    parts.sharing.limits.merge(file.orders.map((order) => ({ ...order, ageMs: order.ageMs + passedMs })));
+  }
+
+  /** The limit is in effect at once, also if it cannot be stored. */
+  async limit(order: LimitOrder): Promise<{ limits: ActiveLimit[]; isStored: boolean }> {
+    const { limits } = this.#parts.sharing;
+    limits.set(order);
+    return { limits: limits.active(), isStored: await this.#onChanged() };
+  }
+
+  onReport(member: number, report: SharingReport): void {
+    const { sharing } = this.#parts;
+    if (sharing.limits.merge(report.orders)) void this.#onChanged();
+    sharing.onPeerReport(member, report);
+  }
+
+  onSync(tookMs: number): void {
+    this.#fastestSyncMs = Math.min(this.#fastestSyncMs, tookMs);
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    if (nowMs - this.#reportedAtMs < REPORT_MS) return;
+    this.#reportedAtMs = nowMs;
+    const { sharing, send } = this.#parts;
+    const peers = this.#parts.peers();
+    this.#estimate(Math.max(0, ...peers.map(({ roundTripMs }) => roundTripMs ?? 0)));
+    const { active, inUse } = sharing.report();
+    const before = this.#sentAtMs;
+    this.#sentAtMs = new Map();
+    for (const { member } of peers) {
+      const sentAtMs = before.get(member) ?? -Infinity;
+      const isDue = nowMs - sentAtMs >= REPEAT_MS;
+      this.#sentAtMs.set(member, isDue ? nowMs : sentAtMs);
+      const orders = isDue ? sharing.limits.orders() : [];
+      if (active.length + inUse.length + orders.length > 0) send(member, { active, inUse, orders });
+    }
+  }
+
+  /** A write through a follower takes two round trips, and may wait for one sync before its own. */
+  #estimate(roundTripMs: number): void {
+    const syncMs = Number.isFinite(this.#fastestSyncMs) ? this.#fastestSyncMs : 0;
+    this.#fastestSyncMs = Infinity;
+    this.#estimatesMs = [...this.#estimatesMs, 2 * (roundTripMs + syncMs)].slice(-ESTIMATES);
+    this.#parts.sharing.idleLatencyMs = Math.min(...this.#estimatesMs);
+  }
+
+  #onChanged(): Promise<boolean> {
+    const { sharing, write, unixMs } = this.#parts;
+    this.#sentAtMs.clear();
+    this.#written = this.#written
+      .then(() => write(JSON.stringify({ atUnixMs: unixMs(), orders: sharing.limits.orders() })))
+      .then(
+        () => true,
+        () => false,
+      );
+    return this.#written;
+  }
+}
+
+/** A node whose file is damaged learns the limits from its peers. */
+function parseFile(text: string | null) {
+  try {
+    return fileSchema.parse(JSON.parse(text ?? ''));
+  } catch {
+    return null;
+  }
+}

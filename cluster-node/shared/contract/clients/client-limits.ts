@@ -1,0 +1,46 @@
+/** Rate limits that an operator sets on clients. They are not in the log: nodes pass them to each other. */
+import * as z from 'zod';
+
+export const MIN_LIMIT_TTL_MS = 1000;
+export const MAX_LIMIT_TTL_MS = 7 * 86_400_000;
+export const MAX_LIMIT_RATE = 1_000_000;
+export const MAX_CLIENT_LIMITS = 100;
+
+/** One of the texts of `selectorsOf`. */
+export const clientSelectorSchema = z.string().min(1).max(200);
+/** Requests per second in the whole cluster. 0 blocks the client. */
+export const limitRateSchema = z.number().int().min(0).max(MAX_LIMIT_RATE);
+
+export const activeLimitSchema = z.object({ client: z.string(), rate: z.number(), remainingMs: z.number() });
+export type ActiveLimit = z.infer<typeof activeLimitSchema>;
+
+export const limitOrderSchema = z.object({
+  client: clientSelectorSchema,
+  rate: limitRateSchema,
+  /** 0 removes the limit. */
+  ttlMs: z.number().min(0).max(MAX_LIMIT_TTL_MS),
+  /** Of two orders for one client, the higher version holds. */
+  version: z.number().int().min(0),
+});
+export type LimitOrder = z.infer<typeof limitOrderSchema>;
+
+/** An age instead of a time, so that the hosts' clocks need not agree. */
+export const agedOrdersSchema = z.array(limitOrderSchema.extend({ ageMs: z.number().min(0) }));
+export type AgedOrders = z.infer<typeof agedOrdersSchema>;
+
+/** What a node tells its peers about its clients. */
+export const sharingReportSchema = z.object({
+  /** The `clientKey` of up to two clients that have sent requests since the last report. */
+  active: z.array(z.string()),
+  /** The limits whose clients have sent requests since then. */
+  inUse: z.array(z.string()),
+  orders: agedOrdersSchema,
+});
+export type SharingReport = z.infer<typeof sharingReportSchema>;
+
+/** Follows "is". */
+export function formatLimit(rate: number): string {
+  return rate === 0
+    ? 'blocked'
+    : `limited to ${rate.toLocaleString('en-US')} request${rate === 1 ? '' : 's'} per second`;
+}

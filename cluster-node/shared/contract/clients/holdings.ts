@@ -1,0 +1,74 @@
+/** What clients hold at a node: connections, watches, leases and buffered bytes. */
+import * as z from 'zod';
+import { formatBytes } from '../common/wording.ts';
+import { applicationOf, clientKey, clientName, clientSchema } from './client-calls.ts';
+
+export const resources = ['connections', 'watches', 'leases', 'bufferedBytes'] as const;
+export type Resource = (typeof resources)[number];
+
+export const holdingSchema = clientSchema.extend({
+  connections: z.number(),
+  watches: z.number(),
+  /** Granted through any node, so all nodes report the same number. */
+  leases: z.number(),
+  /** Requests in progress, and responses and events that the client has not read. */
+  bufferedBytes: z.number(),
+  /** The resources of which its application holds a large part of the node's capacity. Missing: none. */
+  excessive: z.array(z.enum(resources)).optional().catch(undefined),
+});
+export type Holding = z.infer<typeof holdingSchema>;
+
+function combined(rows: readonly Holding[], combine: (a: number, b: number) => number): Holding[] {
+  return [...Map.groupBy(rows, clientKey).values()].map((same) =>
+    same.reduce((a, b) => ({
+      ...a,
+      connections: combine(a.connections, b.connections),
+      watches: combine(a.watches, b.watches),
+      leases: Math.max(a.leases, b.leases),
+      bufferedBytes: combine(a.bufferedBytes, b.bufferedBytes),
+      ...(b.excessive && { excessive: [...new Set([...(a.excessive ?? []), ...b.excessive])] }),
+    })),
+  );
+}
+
+/** For rows of one node at different times. */
+export const peakHoldings = (rows: readonly Holding[]) => combined(rows, Math.max);
+
+/** For rows of different nodes. */
+export const sumHoldings = (rows: readonly Holding[]) => combined(rows, (a, b) => a + b);
+
+/** The `count` largest holders of each resource. Excessive holders come first, then the largest of each resource. */
+export function topHoldings(rows: readonly Holding[], count: number): Holding[] {
+  const lists = resources.map((resource) =>
+    rows.filter((row) => row[resource] > 0).sort((a, b) => b[resource] - a[resource]),
+  );
+  const inTurn = Array.from({ length: count }, (_, rank) => lists.flatMap((list) => list[rank] ?? []));
+  return [...new Set([...rows.filter(({ excessive }) => excessive).slice(0, count), ...inTurn.flat()])];
+}
+
+/** An application that holds a large part of a resource. */
+export interface Excess {
+  /** With the address, unless the application has several. */
+  readonly client: string;
+  readonly resource: Resource;
+  readonly amount: number;
+}
+
+/** `rows` has one row for each client. */
+export function excessesIn(rows: readonly Holding[]): Excess[] {
+  return resources.flatMap((resource) => {
+    const holders = rows.filter(({ excessive }) => excessive?.includes(resource));
+    return [...Map.groupBy(holders, (row) => applicationOf(row) || row.address)].map(([application, same]) => ({
+      client: same[0] && same.length === 1 ? clientName(same[0]) : application,
+      resource,
+      amount: same.reduce((sum, row) => sum + row[resource], 0),
+    }));
+  });
+}
+
+/** "114,000 watches" */
+export function formatHeld({ resource, amount }: Omit<Excess, 'client'>): string {
+  return resource === 'bufferedBytes'
+    ? `${formatBytes(amount)} of pending requests and unread responses`
+    : `${amount.toLocaleString('en-US')} ${resource}`;
+}
