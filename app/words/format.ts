@@ -1,6 +1,7 @@
 /** Formats numbers and times for the screen. */
 
 import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
+import { formatTime } from '../../electron/contract/times.ts';
 import { timeZone } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
@@ -54,12 +55,12 @@ export function formatClock(unixMs: number, millis = false): string {
 
 /** Day and time, "2026-11-26 14:21". */
 export function formatDateTime(unixMs: number): string {
-  return `${formatDate(unixMs)} ${formatClock(unixMs).slice(0, 5)}`;
+  return formatMoment(unixMs).replace(/(?<=:\d\d):\d\d/, '');
 }
 
-/** With seconds, "2026-11-26 14:21:53". */
+/** With seconds, "2026-11-26 14:21:53", and with the offset if the clock showed that time twice. */
 export function formatMoment(unixMs: number): string {
-  return `${formatDate(unixMs)} ${formatClock(unixMs)}`;
+  return formatTime(unixMs, timeZone.store.get() === 'utc' ? 'UTC' : undefined);
 }
 
 /** "2026-11-26". */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatTime, readEnd, readTime } from './times.ts';
+import { formatTime, formatZonedTime, readEnd, readTime } from './times.ts';
 
 /** A Saturday, 14:05 in Berlin. */
 const NOW = '2026-06-20T12:05:00Z';
@@ -38,7 +38,9 @@ it.each([
 it.each([
   ['malformed', 'is not a time', ['', 'noon', '5', '1402', '+5m', 'node 2026', '2026-06-10 14', 'yesterday 3 Jun']],
   ['noUnit', 'has no unit', ['-10', '-1h30']],
-  ['unknownUnit', 'is not a', ['-5 moons', '14:00 IST']],
+  ['unknownUnit', 'is not a', ['-5 moons', '14:00 XYZ', '14:00 (server time)', '14:00 (Mars/Olympus)']],
+  ['ambiguous', 'names several time zones: write +0', ['14:00 IST', '14:00 CST', '14:00 (CST)']],
+  ['malformed', 'is not a time', ['14:00 Jun 10 -0500', '2026-06-10 (+02:00)', '2026-06-10 14:00 (2)']],
   ['ambiguous', 'months and years', ['-2 months', '2 months', '1y']],
   [
     'ambiguous',
@@ -46,7 +48,7 @@ it.each([
     ['14:00-14:05', '14:00 - 14:05', '14:00 to 14:05', '2026-06-10 14:00-14:05', '3 Jun 04:00-05:00'],
   ],
   ['ambiguous', 'order of day and month', ['03.06.2026 14:02', '3/6/2026', '6/10 13:04', '26-06-10']],
-  ['ambiguous', 'two zones', ['14:00 +0100 EST']],
+  ['ambiguous', 'two zones', ['14:00 +0100 EST', '14:00 +0100 (UTC)', '14:00 CET (UTC)', '14:00 UTC (Asia/Tokyo)']],
   ['ambiguous', 'twice: add +02:00 or +01:00', ['2025-10-26 02:30', 'Oct 26 02:00:00']],
   ['impossible', 'skipped', ['2026-03-29 02:30', 'Mar 29 02:00:00']],
   ['impossible', 'no such day', ['2026-02-29', '2026-13-01', '31 Apr', '2026-06-00']],
@@ -123,6 +125,9 @@ it(`reads the same moment however it is spelt, by Synod or by others (seed ${see
       date.toUTCString(),
       `${date.toISOString().slice(11, 19)} UTC`,
       formatTime(date.getTime(), timeZone),
+      ...zones.map((zone) => formatZonedTime(date.getTime(), zone)),
+      ...zones.map((zone) => `${formatTime(date.getTime(), zone)} (${zone})`),
+      `${date.toISOString().slice(0, 19).replace('T', ' at ')} UTC`,
       inZone('en-US', { dateStyle: 'full', timeStyle: 'medium' }) +
         inZone('en', { timeZoneName: 'longOffset' }).replace(/.*M(?=\sGMT)/, ''),
       `-${Math.floor(ageSeconds / 60)}m${ageSeconds % 60}s`,
@@ -152,7 +157,24 @@ it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 
 
 it('reads an end without a zone in the zone of the start', () => {
   expect(readEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
+  expect(readEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
   expect(readEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
 });
 
 it('reads an hour without minutes', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));
+
+it.each([
+  ['Europe/Berlin', ['12:00 (UTC)', '12:00:00 (UTC).', '12:00 [utc]', '20:00 (UTC+8)', '20:00 (+08:00)', '21:00 JST']],
+  ['Europe/Berlin', ['21:00 Asia/Tokyo', '08:00 (America/New\\_York)', '20:00 +0800 CST', '21:00+09:00[Asia/Tokyo]']],
+  ['Asia/Shanghai', ['20:00 CST', '06:00 -0600 (CST)', '04:00 PST']],
+  ['PRC', ['20:00 CST']],
+  ['America/New_York', ['06:00 CST', '07:00 CDT']],
+  ['America/Havana', ['08:00 CDT']],
+  ['Asia/Manila', ['20:00 PST']],
+  ['Europe/London', ['13:00 BST']],
+  ['Europe/Dublin', ['13:00 IST']],
+  ['Asia/Kolkata', ['17:30 IST']],
+])('in %s, reads %s as noon UTC', (timeZone, texts) => {
+  const times = texts.map((text) => readTime(`2026-06-10 ${text}`, { nowUnixMs: Date.parse(NOW), timeZone }));
+  expect(times).toEqual(texts.map(() => Date.parse('2026-06-10T12:00Z')));
+});

@@ -1,6 +1,6 @@
 /** Reads the times that people type: on the command line and in the console. */
 import { readDuration, type Unreadable } from './quantities.ts';
-import { splitTime, type WrittenTime } from './written-time.ts';
+import { splitTime, TWO_ZONES, type WrittenTime } from './written-time.ts';
 
 const DAY_MS = 86_400_000;
 /** The longest wait for a 29 February. */
@@ -27,10 +27,14 @@ export function readEnd(from: string, to: string, context: TimeContext): number 
   const [start, end] = [parse(from, context), parse(to, context)];
   if (typeof fromUnixMs !== 'number' || !isTimeOfDay(end)) return toUnixMs;
   // An end without a zone is in the zone of the start.
-  const zoneOfStart = typeof start === 'number' || 'kind' in start ? null : start.aheadOfUtcMs;
-  const next = locate({ ...end, aheadOfUtcMs: end.aheadOfUtcMs ?? zoneOfStart }, context, fromUnixMs);
+  const zoned = [end, start].find(namesZone);
+  const next = locate(
+    { ...end, aheadOfUtcMs: zoned?.aheadOfUtcMs ?? null, timeZone: zoned?.timeZone },
+    context,
+    fromUnixMs,
+  );
   // After a start with a date or a zone, "14:05" is the next time that the clock showed that, however long ago.
-  const isDated = zoneOfStart !== null || (ageIn(from) === null && !isTimeOfDay(start));
+  const isDated = (ageIn(from) === null && !isTimeOfDay(start)) || namesZone(start);
   if (typeof next !== 'number') return isDated ? next : toUnixMs;
   // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
   const endsSoon = next > context.nowUnixMs && next - context.nowUnixMs < DAY_MS / 2;
@@ -44,23 +48,37 @@ export function formatTime(unixMs: number, timeZone?: string): string {
   return momentsOf(unixMs + aheadMs, timeZone).length > 1 ? `${text} ${offsetAt(unixMs, timeZone)}` : text;
 }
 
-/** "2026-01-31 14:02:11 +01:00", in this computer's zone. For a message, whose reader may be in another. */
-export function formatZonedTime(unixMs: number): string {
-  const offset = offsetAt(unixMs, undefined);
-  return `${formatTime(unixMs).slice(0, 19)} ${offset === '+00:00' ? 'UTC' : offset}`;
+/** "2026-01-31 14:02:11 +01:00", by default in this computer's zone. For a message, whose reader may be in another. */
+export function formatZonedTime(unixMs: number, timeZone?: string): string {
+  const offset = offsetAt(unixMs, timeZone);
+  return `${formatTime(unixMs, timeZone).slice(0, 19)} ${offset === '+00:00' ? 'UTC' : offset}`;
 }
 
 /** Whether the text, such as "15m", means another moment each time that it is read. */
 export const isRelativeTime = (text: string): boolean => typeof ageIn(text) === 'number';
 
-function parse(typed: string, { nowUnixMs }: TimeContext): number | WrittenTime | Unreadable {
+function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | WrittenTime | Unreadable {
   const text = typed.trim();
   const ageMs = ageIn(text);
   if (ageMs !== null) return typeof ageMs === 'number' ? nowUnixMs - Math.round(ageMs) : ageMs;
   // The number of digits tells seconds from milliseconds, microseconds and nanoseconds.
   const [, seconds, fraction = ''] =
     /^@?(\d{10})((?:\d{3}){1,3})$/.exec(text) ?? /^@?(0|\d{9,10})(?:\.(\d+))?$/.exec(text) ?? [];
-  return seconds === undefined ? splitTime(text) : Number(seconds + fraction.padEnd(3, '0').slice(0, 3));
+  return seconds === undefined ? splitZonedTime(text, timeZone) : Number(seconds + fraction.padEnd(3, '0').slice(0, 3));
+}
+
+/** The text may end in a zone such as "(America/New_York)", where Markdown has a backslash before the underscore. */
+function splitZonedTime(text: string, localZone: string | undefined): WrittenTime | Unreadable {
+  const named = /[\s([]([a-z]+\/[a-z][\w\\/+-]*)[)\]]?\.?$/i.exec(text);
+  if (named?.[1] === undefined) return splitTime(text, localZone);
+  const timeZone = named[1].replaceAll('\\', '');
+  try {
+    offsetAt(0, timeZone);
+  } catch {
+    return { kind: 'unknownUnit', message: `"${timeZone}" is not a known time zone` };
+  }
+  const time = splitTime(text.slice(0, named.index).trim(), timeZone);
+  return 'kind' in time ? time : { ...time, timeZone };
 }
 
 /** "now", "15m", "-1h30m", "now-1h" or "2 h ago". null: the text is none of these. */
@@ -72,14 +90,18 @@ function ageIn(typed: string): number | Unreadable | null {
   return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y|m$)/i.test(age) ? ms : null;
 }
 
+function namesZone(time: number | WrittenTime | Unreadable): time is WrittenTime {
+  return typeof time !== 'number' && !('kind' in time) && (time.aheadOfUtcMs ?? time.timeZone) !== undefined;
+}
+
 function isTimeOfDay(time: number | WrittenTime | Unreadable): time is WrittenTime {
   return typeof time !== 'number' && !('kind' in time) && (time.day ?? time.daysAgo ?? time.weekday) === null;
 }
 
 /** Finds the moment. If the text leaves day or year open, it is the last one up to now, or the first one from `after` on. */
-function locate(time: WrittenTime, { nowUnixMs, timeZone }: TimeContext, after?: number): number | Unreadable {
-  const { year, month, day, weekday, daysAgo, sinceMidnightMs } = time;
-  const [originUnixMs, direction] = after === undefined ? [nowUnixMs, -1] : [after, 1];
+function locate(time: WrittenTime, context: TimeContext, after?: number): number | Unreadable {
+  const { year, month, day, weekday, daysAgo, sinceMidnightMs, timeZone = context.timeZone } = time;
+  const [originUnixMs, direction] = after === undefined ? [context.nowUnixMs, -1] : [after, 1];
   // "Wall" values are what the zone's clock shows, counted as if it were UTC.
   const originWallMs = originUnixMs + (time.aheadOfUtcMs ?? aheadOfUtcMs(originUnixMs, timeZone));
   const today = Math.floor(originWallMs / DAY_MS);
@@ -96,6 +118,7 @@ function locate(time: WrittenTime, { nowUnixMs, timeZone }: TimeContext, after?:
     if (isOpen && one === undefined && (all.length > 0 || direction * (wallMs - originWallMs) < 0)) continue;
     if (isOtherWeekday) return { kind: 'impossible', message: 'that date is on another day of the week' };
     if (one === undefined) return { kind: 'impossible', message: 'the clocks were put forward and skipped that time' };
+    if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_ZONES;
     if (other === undefined) return one;
     const offsets = `${offsetAt(one, timeZone)} or ${offsetAt(other, timeZone)}`;
     return { kind: 'ambiguous', message: `the clocks were put back and showed that time twice: add ${offsets}` };

@@ -1,5 +1,6 @@
 /** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
 import type { Unreadable } from './quantities.ts';
+import { offsetMeant, offsetsNamed } from './zone-abbreviations.ts';
 
 /** null: the text does not say. */
 export interface WrittenTime {
@@ -13,28 +14,31 @@ export interface WrittenTime {
   readonly daysAgo: number | null;
   readonly sinceMidnightMs: number;
   readonly aheadOfUtcMs: number | null;
+  /** A zone that the text names in full, such as "Europe/Berlin". */
+  readonly timeZone?: string | undefined;
 }
+
+export const TWO_ZONES: Unreadable = { kind: 'ambiguous', message: 'this names two zones' };
 
 const HOUR_MS = 3_600_000;
 const months = 'january february march april may june july august september october november december'.split(' ');
 const weekdays = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
-/** Hours ahead of UTC: the names of RFC 2822, and Europe's. */
-const zones = new Map([
-  ...Object.entries({ z: 0, ut: 0, utc: 0, gmt: 0, wet: 0, west: 1, cet: 1, cest: 2, eet: 2, eest: 3 }),
-  ...Object.entries({ est: -5, edt: -4, cst: -6, cdt: -5, mst: -7, mdt: -6, pst: -8, pdt: -7 }),
-]);
 const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-])\s*(\d\d?)(?::?(\d\d))?(?!\d))?/;
 
-export function splitTime(typed: string): WrittenTime | Unreadable {
+/** `timeZone` decides what an abbreviation such as CST means. */
+export function splitTime(typed: string, timeZone: string | undefined): WrittenTime | Unreadable {
   const forms = 'write 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
   const malformed: Unreadable = { kind: 'malformed', message: `this is not a time: ${forms}` };
   // The compact form of ISO 8601 and git's form are brought into the usual shape; filler words go.
   const text = typed
     .toLowerCase()
+    // JavaScript repeats the offset as a name in the user's language. Other text in brackets is part of the time.
+    .replace(/(?<=gmt[+-]\d{4}) \((?![a-z]{1,4}\))[^()]*\)$/, '')
+    .replace(/[([]([^()[\]]*)[)\]]\.?$/, ' $1')
     .replace(/^(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)/, '$1-$2-$3t$4:$5:$6')
     .replace(/(?<![\d:.])(\d\d?)\s*([ap]m)\b/, '$1:00 $2')
     .replace(/(:\d\d) (\d{4}) ([+-]\d{4})$/, '$1 $3 $2')
-    .replace(/\([^()]*\)$|\bat\b|(?<=\d)(st|nd|rd|th)\b/g, ' ');
+    .replace(/\bat\b|(?<=\d)(st|nd|rd|th)\b/g, ' ');
   if (looksLikePeriod(text))
     return {
       kind: 'ambiguous',
@@ -52,14 +56,23 @@ export function splitTime(typed: string): WrittenTime | Unreadable {
   const [month, weekday] = [take(among(months)), take(among(weekdays))];
   const daysAgo = take((word) => ['today', 'yesterday'].indexOf(word));
   const halfDay = take((word) => ['am', 'pm'].indexOf(word));
-  const zoneMs = take((word) => (zones.has(word) ? Number(zones.get(word)) * HOUR_MS : -1));
+  const zone = words.findLast((word) => offsetsNamed(word).length > 0);
+  // In "GMT+1", the word is part of the offset.
+  const offsetPrefix = /(utc?|gmt)\s*[+-]\s*\d/.exec(text)?.[1];
+  const unknown = words.find((word) => word !== zone && word !== offsetPrefix);
+  if (unknown !== undefined && offsetsNamed(unknown).length > 0) return TWO_ZONES;
 
   const figures = text.replace(/[a-z]+/g, ' ');
   const clock = CLOCK.exec(figures);
   const rest = figures.replace(CLOCK, ' ');
-  if (clock && words.length > 0)
-    return { kind: 'unknownUnit', message: `"${words[0]}" is not a known month, day or zone (a zone is UTC or +0100)` };
-  if (words.length > 0 || /[^\d\s,./-]|^\s*-/.test(rest) || (halfDay !== null && !clock)) return malformed;
+  if (clock && unknown !== undefined)
+    return { kind: 'unknownUnit', message: `"${unknown}" is not a known month, day or zone (a zone is UTC or +0100)` };
+  if (
+    unknown !== undefined ||
+    /[^\d\s,./-]|^\s*-|\s-(\d\d?|[01]\d[034][05])\s*$/.test(rest) ||
+    (halfDay !== null && !clock)
+  )
+    return malformed;
   const date = dateOf(rest.match(/\d+/g) ?? [], { month, hasClock: clock !== null }) ?? malformed;
   if ('kind' in date) return date;
   if (date.day === null ? !clock && daysAgo === null : daysAgo !== null) return malformed;
@@ -70,12 +83,16 @@ export function splitTime(typed: string): WrittenTime | Unreadable {
   const sinceMidnightMs = hour * HOUR_MS + Number(minutes) * 60_000 + Number(seconds) * 1000 + ms;
   if (sinceMidnightMs > 24 * HOUR_MS || Math.max(+minutes, +seconds) > 59 || (halfDay !== null && Number(hours) > 12))
     return { kind: 'impossible', message: 'no clock shows that time' };
-  if (sign === undefined) return { ...date, weekday, daysAgo, sinceMidnightMs, aheadOfUtcMs: zoneMs };
+  const time = { ...date, weekday, daysAgo, sinceMidnightMs };
+  if (sign === undefined) {
+    const meant = zone === undefined ? null : offsetMeant(zone, timeZone);
+    return meant === null || typeof meant === 'number' ? { ...time, aheadOfUtcMs: meant } : meant;
+  }
   const aheadOfUtcMs = Number(`${sign}1`) * (Number(zoneHours) * HOUR_MS + Number(zoneMinutes) * 60_000);
   if (Math.abs(aheadOfUtcMs - HOUR_MS) > 13 * HOUR_MS || Number(zoneMinutes) > 45 || Number(zoneMinutes) % 15 !== 0)
     return { kind: 'impossible', message: `no zone is ${sign}${zoneHours}:${zoneMinutes} from UTC` };
-  if (zoneMs && zoneMs !== aheadOfUtcMs) return { kind: 'ambiguous', message: 'this names two zones' };
-  return { ...date, weekday, daysAgo, sinceMidnightMs, aheadOfUtcMs };
+  if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs)) return TWO_ZONES;
+  return { ...time, aheadOfUtcMs };
 }
 
 /** "14:00-14:05" is a period. "-05:00" is a zone only as programs write it: with a year, and after T or seconds. */

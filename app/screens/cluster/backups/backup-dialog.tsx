@@ -79,5 +79,5 @@ function Proof({ path }: { path: string }) {
 
 /** "orders-2026-11-26-1421.backup". */
 function fileNameFor(name: string): string {
-  return `${name}-${formatDateTime(Date.now()).replace(' ', '-').replace(':', '')}.backup`;
+  return `${name}-${formatDateTime(Date.now()).slice(0, 16).replace(' ', '-').replace(':', '')}.backup`;
 }
