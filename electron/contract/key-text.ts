@@ -29,6 +29,7 @@ export function keyText(key: Uint8Array): string {
 
 /** Returns null when a backslash starts no known escape. */
 export function keyBytes(text: string): Uint8Array<ArrayBuffer> | null {
+  if (!text.includes('\\')) return encoder.encode(text);
   const parts = text.match(WRITTEN) ?? [];
   if (parts.join('').length !== text.length) return null;
   const bytes = parts.flatMap((part) =>

@@ -2,9 +2,7 @@
  * The JSON file of exported keys, and the steps of an export and an import, for the console and the command line alike.
  * A key is in the form of `keyText`. A value is in `value` if it is text, and in `base64` otherwise.
  */
-import * as z from 'zod';
-import { MOST_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MOST_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes, formatTimeLeft } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Comparison,
@@ -17,22 +15,12 @@ import {
   type Pair,
   type Tallies,
 } from './key-file.ts';
-import { keyBytes, keyText } from './key-text.ts';
-import { decodeText, encodingProblem } from './text-file.ts';
-import { base64OfBytes, bytesOfBase64, textOf } from './value-text.ts';
+import { fingerprint, KEY_FILE_FORMAT, KeyFileError, pairsIn, type ValidatedFile } from './key-file-reader.ts';
+import { bytesOfBase64, textOf } from './value-text.ts';
 
-export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
-const FORMAT = 'synod-keys';
 /** Bytes of JSON in one call. A batch is larger only if its one key is. */
 const BATCH_BYTES = 2 ** 20;
 const EXAMPLES = 20;
-
-/** The file cannot be imported. Nothing was changed. */
-export class KeyFileError extends Error {
-  override readonly name = 'KeyFileError';
-  readonly kind = 'badKeysFile';
-  readonly nextStep = 'Nothing was changed. Correct the file, or export the keys again.';
-}
 
 export interface ExportPart {
   readonly text: string;
@@ -67,7 +55,7 @@ export async function* exportParts(
   };
   let page = await read({ revision: request.revision, from: null });
   const { revision, total } = page;
-  const head = JSON.stringify({ format: FORMAT, version: 1, cluster, prefix: request.prefix, revision });
+  const head = JSON.stringify({ format: KEY_FILE_FORMAT, version: 1, cluster, prefix: request.prefix, revision });
   let [keys, bytes] = [0, 0];
   const partOf = (text: string) => {
     bytes += text.length;
@@ -106,105 +94,52 @@ function plain(json: string): string {
   });
 }
 
-const fileSchema = z.object({
-  format: z.literal(FORMAT),
-  version: z.literal(1),
-  keys: z.custom<unknown[]>(Array.isArray),
-});
-const entrySchema = z.strictObject({
-  key: z.string().min(1),
-  value: z.string().optional(),
-  base64: z.base64().optional(),
-  lease: leaseIdSchema.nullish(),
-});
-
-/** The entries of a file, which `previewImport` checks one by one. Throws KeyFileError. */
-export function entriesIn(bytes: Uint8Array): readonly unknown[] {
-  const text = decodeText(bytes);
-  const problem = encodingProblem(text);
-  if (problem !== null) throw new KeyFileError(`The file cannot be read: ${problem}.`);
-  const file = fileSchema.safeParse(jsonIn(text));
-  if (file.success) return file.data.keys;
-  throw new KeyFileError(
-    `The file is no export of keys: it needs "format": "${FORMAT}", "version": 1 and a list "keys".`,
-  );
+interface ImportSource {
+  readonly file: ValidatedFile;
+  readonly withLeased: boolean;
 }
 
-export function refuseLargeFile(bytes: number): void {
-  if (bytes <= MAX_KEY_FILE_BYTES) return;
-  const limit = formatBytes(MAX_KEY_FILE_BYTES);
-  throw new KeyFileError(`The file has ${formatBytes(bytes)}, and the limit is ${limit}. Export smaller prefixes.`);
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The parser's message quotes the text, which may be a secret.
-    if (text.trim() === '') throw new KeyFileError('The file is empty.');
-    const isWhole = /\]\s*,?\s*\}$/.test(text.trimEnd().slice(-100));
-    const hint = isWhole ? 'Look for a missing or extra comma or quote, or a comment.' : 'It may be cut off.';
-    throw new KeyFileError(`The file is not valid JSON. ${hint}`);
-  }
-}
-
-function pairOf(entry: unknown, at: number): Pair {
-  const wrong = (why: string) => new KeyFileError(`Entry ${at + 1} of "keys" is not valid: ${why}.`);
-  const parsed = entrySchema.safeParse(entry);
-  if (!parsed.success)
-    throw wrong(parsed.error.issues.map(({ path, message }) => [...path, message].join(': ')).join('; '));
-  const { key, value, base64, lease = null } = parsed.data;
-  const bytes = keyBytes(key);
-  if (bytes === null) throw wrong(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
-  if ((value === undefined) === (base64 === undefined)) throw wrong('it needs either "value" or "base64"');
-  if (/\p{Surrogate}/u.test(`${key} ${value}`)) throw wrong('it has half a character');
-  const encoded = base64 ?? base64OfBytes(new TextEncoder().encode(value));
-  const valueBytes = Math.floor((encoded.replace(/=+$/, '').length * 3) / 4);
-  if (bytes.length + valueBytes > MOST_REQUEST_BYTES)
-    throw wrong(`a node accepts ${formatBytes(MOST_REQUEST_BYTES)} at most`);
-  return { key: keyText(bytes), value: encoded, lease };
-}
-
-type Batch = Pick<ImportBatch, 'pairs' | 'existed'>;
-
-export interface ImportPlan extends Omit<Comparison, 'existed'> {
-  readonly batches: readonly Batch[];
+/** Holds no values: the import reads the file again. */
+export interface ImportPlan extends Omit<Comparison, 'existed'>, ImportSource {
+  readonly batches: readonly { readonly checksum: number; readonly existed: Uint8Array }[];
   readonly total: number;
   /** Keys that had a lease, whether they are left out or not. */
   readonly leased: number;
 }
 
-/** Checks the whole file and compares it with the cluster. Throws KeyFileError, and what `compare` throws. */
+/** Compares the file with the cluster. Throws KeyFileError, and what `compare` throws. */
 export async function previewImport(
   compare: (question: ImportQuestion) => Promise<Comparison>,
-  asked: { readonly clusterId: string; readonly entries: readonly unknown[]; readonly withLeased: boolean },
+  { clusterId, ...source }: ImportSource & { readonly clusterId: string },
 ): Promise<ImportPlan> {
-  const seen = new Set<string>();
-  const batches: Batch[] = [];
+  const batches = [];
   const sum = { revision: 0, tallies: noTallies, missing: [] as string[], different: [] as string[] };
-  let [pairs, bytes, leased]: [Pair[], number, number] = [[], 0, 0];
-  const endBatch = async () => {
-    const found = await compare({ clusterId: asked.clusterId, pairs });
+  for await (const pairs of batchesOf(source)) {
+    const found = await compare({ clusterId, pairs });
     sum.revision ||= found.revision;
     sum.tallies = addTallies(sum.tallies, found.tallies);
     for (const list of ['missing', 'different'] as const) sum[list] = [...sum[list], ...found[list]].slice(0, EXAMPLES);
-    batches.push({ pairs, existed: found.existed });
-    [pairs, bytes] = [[], 0];
-  };
-  for (const [at, entry] of asked.entries.entries()) {
-    const pair = pairOf(entry, at);
-    if (seen.has(pair.key)) throw new KeyFileError(`The key ${pair.key} is in the file twice.`);
-    seen.add(pair.key);
-    if (pair.lease !== null) leased += 1;
-    if (pair.lease !== null && !asked.withLeased) continue;
+    batches.push({ checksum: checksumOf(pairs), existed: Uint8Array.from(found.existed, Number) });
+  }
+  return { ...sum, ...source, batches, total: keysIn(sum.tallies), leased: source.file.leased };
+}
+
+async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Pair[], void> {
+  let [pairs, bytes]: [Pair[], number] = [[], 0];
+  for await (const pair of pairsIn(file.source)) {
+    if (pair.lease !== null && !withLeased) continue;
     const size = 3 * pair.key.length + pair.value.length;
-    if (pairs.length === MOST_IMPORTED_AT_ONCE || (pairs.length > 0 && bytes + size > BATCH_BYTES)) await endBatch();
+    if (pairs.length === MOST_IMPORTED_AT_ONCE || (pairs.length > 0 && bytes + size > BATCH_BYTES)) {
+      yield pairs;
+      [pairs, bytes] = [[], 0];
+    }
     pairs.push(pair);
     bytes += size;
   }
-  if (pairs.length > 0) await endBatch();
-  return { ...sum, batches, total: keysIn(sum.tallies), leased };
+  if (pairs.length > 0) yield pairs;
 }
+
+const checksumOf = (pairs: readonly Pair[]) => fingerprint(JSON.stringify(pairs));
 
 /** Writes batch after batch. Whoever stops asking stops the import between two of them. */
 export async function* runImport(
@@ -214,11 +149,19 @@ export async function* runImport(
 ): AsyncGenerator<Imported> {
   let last: Imported | null = null;
   const overwriteUpTo = overwrite ? plan.revision : null;
-  for (const batch of plan.batches) {
+  const batches = batchesOf(plan);
+  for (const { checksum, existed } of plan.batches) {
+    const pairs = (await batches.next().catch(() => null))?.value;
+    if (pairs === undefined || checksumOf(pairs) !== checksum)
+      throw new KeyFileError(
+        `The file has changed or become unreadable since the preview. ${last?.outcome ?? 'Nothing was changed.'}`,
+        'Import the file again. The preview shows what is left to write.',
+      );
     const before: Tallies = last?.tallies ?? noTallies;
     last = await write({
       ...about,
-      ...batch,
+      pairs,
+      existed: Array.from(existed, Boolean),
       total: plan.total,
       overwriteUpTo,
       before,

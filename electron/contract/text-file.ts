@@ -2,6 +2,8 @@
 
 /** A file with a password, a token or a secret key. */
 export const SECRET_FILE_BYTES = 65_536;
+/** Longer than any value that a cluster accepts. */
+const MAX_BLOCK_BYTES = 32 * 2 ** 20;
 
 /** Stands for bytes whose encoding is not known. A reader refuses a value that has it, and ignores it in comments. */
 const UNREADABLE = '\ufffd';
@@ -14,18 +16,67 @@ export function encodingProblem(value: string): string | null {
 
 /** The text, with "\n" as line end and without byte order marks. Joined files have one before each part. */
 export function decodeText(bytes: Uint8Array): string {
-  return decoded(bytes)
-    .replace(/\r\r?\n|\r/g, '\n')
-    .replace(/^\ufeff+/gm, '');
+  return normalized(decoded(bytes, encodingOf(bytes)));
 }
 
-function decoded(bytes: Uint8Array): string {
-  // Without a byte order mark, the zeros in the first character tell: all these files begin with an ASCII character.
-  const [a, b, c, d] = bytes;
+/** A file that can be read more than once. */
+export interface FileSource {
+  readonly size: number;
+  read(offset: number, length: number): Promise<Uint8Array>;
+}
+
+export function sourceOfBlob(blob: Blob): FileSource {
+  return {
+    size: blob.size,
+    read: async (offset, length) => new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer()),
+  };
+}
+
+/** Like `decodeText`, for large files. Each block begins at an ASCII character, so no character or line end is split. */
+export async function* decodeBlocks(file: FileSource, blockBytes = 64 * 1024): AsyncGenerator<string, void> {
+  const encoding = encodingOf(await file.read(0, 4));
+  for (let offset = 0, length = blockBytes; offset < file.size; ) {
+    const bytes = await file.read(offset, length);
+    if (bytes.length === 0) return;
+    const end =
+      bytes.length < length ? bytes.length : lastAsciiAt(bytes, encoding) || (length < MAX_BLOCK_BYTES ? 0 : length);
+    if (end > 0) yield normalized(decoded(bytes.subarray(0, end), encoding));
+    offset += end;
+    length = end > 0 ? blockBytes : 2 * length;
+  }
+}
+
+/** The offset of the last printable ASCII character, or 0. */
+function lastAsciiAt(bytes: Uint8Array, { unitBytes, isLittleEndian }: Encoding): number {
+  const lowByte = isLittleEndian ? 0 : unitBytes - 1;
+  for (let at = bytes.length - unitBytes; at > 0; at -= unitBytes) {
+    const code = bytes[at + lowByte] ?? 0;
+    if (code < 0x20 || code > 0x7e) continue;
+    if (bytes.subarray(at, at + unitBytes).every((byte, index) => index === lowByte || byte === 0)) return at;
+  }
+  return 0;
+}
+
+function normalized(text: string): string {
+  return text.replace(/\r\r?\n|\r/g, '\n').replace(/^\ufeff+/gm, '');
+}
+
+interface Encoding {
+  readonly unitBytes: 1 | 2 | 4;
+  readonly isLittleEndian: boolean;
+}
+
+/** Without a byte order mark, the zeros in the first character tell: all these files begin with an ASCII character. */
+function encodingOf([a, b, c, d]: Uint8Array): Encoding {
   const isLittleEndian = (a === 0xff && b === 0xfe) || (a !== 0 && b === 0);
-  if (isLittleEndian) return c === 0 && d === 0 ? utf32(bytes, true) : new TextDecoder('utf-16le').decode(bytes);
-  if (a === 0 && b === 0) return utf32(bytes, false);
-  if (a === 0 || (a === 0xfe && b === 0xff)) return new TextDecoder('utf-16be').decode(bytes);
+  if (isLittleEndian) return { unitBytes: c === 0 && d === 0 ? 4 : 2, isLittleEndian };
+  if (a === 0 && b === 0) return { unitBytes: 4, isLittleEndian };
+  return { unitBytes: a === 0 || (a === 0xfe && b === 0xff) ? 2 : 1, isLittleEndian };
+}
+
+function decoded(bytes: Uint8Array, { unitBytes, isLittleEndian }: Encoding): string {
+  if (unitBytes === 4) return utf32(bytes, isLittleEndian);
+  if (unitBytes === 2) return new TextDecoder(isLittleEndian ? 'utf-16le' : 'utf-16be').decode(bytes);
   const text = new TextDecoder().decode(bytes);
   if (!text.includes(UNREADABLE)) return text;
   // Line by line, because two editors may have written the file.

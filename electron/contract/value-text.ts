@@ -13,8 +13,9 @@ export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
 
 export function base64OfBytes(bytes: Uint8Array): string {
   const pieces: string[] = [];
-  // In pieces, because browsers limit the number of arguments of a call.
-  for (let at = 0; at < bytes.length; at += 8192) pieces.push(String.fromCharCode(...bytes.subarray(at, at + 8192)));
+  // In pieces, because browsers limit the number of arguments of a call. Spreading them takes many times as long.
+  for (let at = 0; at < bytes.length; at += 8192)
+    pieces.push(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192)));
   return btoa(pieces.join(''));
 }
 

@@ -15,6 +15,7 @@
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   import     whether the time of `host import --all` grows faster than the number of hosts
+ *   kv-import  the console's memory while it imports 255 MiB of keys
  *   patch-day  five hosts are rebooted under load, from the console and unattended
  *   recorder   what the flight recorder costs a node
  *   counting   what counting its clients' calls costs a node
@@ -57,6 +58,7 @@ const suites: Readonly<Record<string, Suite>> = {
   memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
   hosts: { load: async () => (await import('./hosts/suite.ts')).benchHosts, file: 'hosts/suite.ts' },
   import: { load: async () => (await import('./hosts/import.ts')).benchImport, file: 'hosts/import.ts' },
+  'kv-import': { load: async () => (await import('./key-import.ts')).benchKeyImport, file: 'key-import.ts' },
   'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
   recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
   counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },

@@ -1,21 +1,20 @@
 /** The keys of a prefix as a JSON file. */
 import { existsSync } from 'node:fs';
-import { link, rename, rm, stat } from 'node:fs/promises';
+import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Imported } from '../../contract/key-file.ts';
+import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../contract/key-file-reader.ts';
 import {
   type ExportPart,
-  entriesIn,
   exportParts,
   type ImportPlan,
   keysIn,
-  MAX_KEY_FILE_BYTES,
   noTallies,
   previewImport,
-  refuseLargeFile,
   runImport,
 } from '../../contract/key-transfer.ts';
 import { orAborted } from '../../contract/or-aborted.ts';
+import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
 import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { again } from '../again.ts';
@@ -24,10 +23,10 @@ import { agreeToPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
 import { keepTelling } from '../follow.ts';
+import { openLargeInput } from '../large-input.ts';
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { readBytes } from '../text-input.ts';
 import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
 
 const importOptions = {
@@ -61,13 +60,26 @@ export const keyFileCommands = [
   command('kv import <file>', {
     about: 'write the keys of an export, after a preview; deletes none, and is safe to repeat',
     options: importOptions,
-    prepare: async ({ file }) => entriesIn(await bytesOf(localPath(file))),
-    async run(given, client, entries) {
+    async prepare({ file }) {
+      spareFullCollections();
+      const input = await openLargeInput(localPath(file), MAX_KEY_FILE_BYTES);
+      const stopTelling = keepTelling(() => ['  validating the file']);
+      try {
+        return { input, file: await validateKeyFile(input) };
+      } catch (error) {
+        await input[Symbol.asyncDispose]();
+        throw error;
+      } finally {
+        stopTelling();
+      }
+    },
+    async run(given, client, { input, file }) {
+      await using _ = input;
       const { overwrite = false, leased: withLeased = false, why = null } = given;
       const { clusterId, name } = await storedCluster(client, given.cluster);
       const plan = await previewImport((batch) => answered(client, clusterId, () => client.kv.previewImport(batch)), {
         clusterId,
-        entries,
+        file,
         withLeased,
       });
       const { tallies, missing, different, leased } = plan;
@@ -127,11 +139,6 @@ async function follow(batches: AsyncIterable<Imported>, total: number): Promise<
 
 function interrupted(message: string, purpose: string): Interrupted {
   return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${again({})}` });
-}
-
-async function bytesOf(path: string): Promise<Uint8Array> {
-  refuseLargeFile((await stat(path).catch(() => null))?.size ?? 0);
-  return readBytes(path, MAX_KEY_FILE_BYTES);
 }
 
 async function* withProgress(parts: AsyncIterable<ExportPart>): AsyncGenerator<ExportPart> {

@@ -9,6 +9,7 @@ import type { Comparison, ImportBatch, Imported, ImportQuestion, Pair, Tallies }
 import { addTallies, keysIn, noTallies } from '../../../contract/key-transfer.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { newId } from '../../state/store/ids.ts';
@@ -41,6 +42,7 @@ interface Compared {
 }
 
 export async function previewImport({ nodesFor }: DataParts, asked: ImportQuestion): Promise<Comparison> {
+  spareFullCollections();
   const nodes = await nodesFor(asked);
   const { value: parts } = await askNodes(nodes, async (client) => {
     const compared = [];

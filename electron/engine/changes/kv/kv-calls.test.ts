@@ -6,7 +6,8 @@ import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/clu
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import { entriesIn, exportParts, previewImport, runImport } from '../../../contract/key-transfer.ts';
+import { validateKeyFile } from '../../../contract/key-file-reader.ts';
+import { exportParts, previewImport, runImport } from '../../../contract/key-transfer.ts';
 import { MAX_STORED_BYTES } from '../../../contract/kv.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
@@ -208,8 +209,10 @@ describe('versions', () => {
 describe('export and import', () => {
   const about = { clusterId, fileName: 'keys.json', why: null };
   const fileOf = (keys: unknown[]) => Buffer.from(JSON.stringify({ format: 'synod-keys', version: 1, keys }));
-  const plan = (file: Uint8Array, withLeased = false) =>
-    previewImport((batch) => here.kv.previewImport(batch), { clusterId, entries: entriesIn(file), withLeased });
+  const validated = (file: Uint8Array) =>
+    validateKeyFile({ size: file.length, read: async (at, length) => file.subarray(at, at + length) });
+  const plan = async (file: Uint8Array, withLeased = false) =>
+    previewImport((batch) => here.kv.previewImport(batch), { clusterId, file: await validated(file), withLeased });
   const numbered = (length: number) =>
     fileOf(Array.from({ length }, (_, at) => ({ key: `k${at + 1000}`, value: 'v' })));
 
@@ -280,6 +283,14 @@ describe('export and import', () => {
     expect(await valueOf('k1000')).toBe('v');
   });
 
+  it('writes nothing that was edited in the file after the preview', async () => {
+    const file = numbered(2500);
+    const planned = await plan(file);
+    file.write('w', file.lastIndexOf('v'));
+    await expect(run(planned)).rejects.toThrow(/The file has changed .* got through 2000 of 2500 keys/);
+    expect(here.node.machine.keyCount).toBe(2000);
+  });
+
   it('does not bring back a key that was deleted after the preview', async () => {
     await write('k1000', 'v');
     const planned = await plan(numbered(2));
@@ -306,34 +317,6 @@ describe('export and import', () => {
       /complete: 200 created, 0 left with another value, 2300 the same/,
     );
     expect(audit.at(-1)?.result).toBe('succeeded');
-  });
-
-  it.each([
-    [Buffer.from('{"keys":[{"value":"secret'), /^The file is not valid JSON. It may be cut off.$/],
-    [
-      Buffer.from('{"keys":[{"value":"secret"},\n]}\n'),
-      /^The file is not valid JSON. Look for a missing or extra comma/,
-    ],
-    [Buffer.from('\n'), /^The file is empty.$/],
-    [Buffer.from('{"kvs":[]}'), /no export of keys/],
-    [fileOf([{ key: 'a' }]), /Entry 1 .*either "value" or "base64"/],
-    [
-      fileOf([
-        { key: 'a', value: '' },
-        { key: 'b', base64: '!' },
-      ]),
-      /Entry 2 .*base64/,
-    ],
-    [
-      fileOf([
-        { key: 'a', value: '' },
-        { key: '\\x61', value: '' },
-      ]),
-      /a is in the file twice/,
-    ],
-    [fileOf([{ key: 'a', value: '\ud800' }]), /half a character/],
-  ])('refuses a bad file %#', async (file, reason) => {
-    await expect((async () => plan(file))()).rejects.toThrow(reason);
   });
 });
 

@@ -21,7 +21,7 @@ export class FileNotRead extends Error {
   }
 }
 
-const tooLarge = (maxBytes: number) =>
+export const tooLarge = (maxBytes: number) =>
   new FileNotRead('EFBIG', `it is too large: the limit is ${maxBytes.toLocaleString('en-US')} bytes`);
 
 /** `allowsPipe`: also a pipe or a device, for which it waits without a limit. Throws FileNotRead. */

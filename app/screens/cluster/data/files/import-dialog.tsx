@@ -1,16 +1,10 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
 import { useEffect, useRef, useState } from 'react';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
-import {
-  entriesIn,
-  type ImportPlan,
-  KeyFileError,
-  keysIn,
-  previewImport,
-  refuseLargeFile,
-  runImport,
-} from '../../../../../electron/contract/key-transfer.ts';
+import { KeyFileError, validateKeyFile } from '../../../../../electron/contract/key-file-reader.ts';
+import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/contract/key-transfer.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
+import { sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
@@ -41,7 +35,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       }
       return null;
     } catch (error) {
-      return failureOf(error);
+      return failureOf(withFailure(error));
     } finally {
       readAgain();
     }
@@ -124,19 +118,20 @@ async function planOf(
   options: { signal: AbortSignal },
 ) {
   try {
-    refuseLargeFile(file.size);
-    const entries = entriesIn(new Uint8Array(await file.arrayBuffer()));
     return await previewImport((batch) => calls.kv.previewImport.call(batch, options), {
       clusterId,
       withLeased,
-      entries,
+      file: await validateKeyFile(sourceOfBlob(file)),
     });
   } catch (error) {
-    // A fault in the file is found in the console, and shown like a failure of the engine.
-    if (error instanceof KeyFileError)
-      Object.assign(error, { data: { ...failureOf(error), kind: error.kind, nextStep: error.nextStep } });
-    throw error;
+    throw withFailure(error);
   }
+}
+
+/** A problem in the file is found in the console, and shown like a failure of the engine. */
+function withFailure(error: unknown): unknown {
+  if (!(error instanceof KeyFileError)) return error;
+  return Object.assign(error, { data: { ...failureOf(error), kind: error.kind, nextStep: error.nextStep } });
 }
 
 /** The keys of a file by what the cluster has, with some examples. */

@@ -1,0 +1,102 @@
+import { expect, it } from 'vitest';
+import { Random } from '../../cluster-node/shared/basics/random.ts';
+import { JsonError, JsonReader } from './json-reader.ts';
+import { pairsIn, validateKeyFile } from './key-file-reader.ts';
+import { decodeBlocks, decodeText, sourceOfBlob } from './text-file.ts';
+import { isJson } from './value-text.ts';
+
+const sourceOf = (content: string | Buffer<ArrayBuffer>) => sourceOfBlob(new Blob([content]));
+const keys = Array.from({ length: 5000 }, (_, at) => ({ key: `k${at}`, value: 'secret '.repeat(10) }));
+/** With sorted members, as `jq -S` writes it. Key N is on line 4 N + 5. */
+const text = JSON.stringify({ format: 'synod-keys', keys, version: 1 }, null, 2);
+
+it.each([
+  ['"k4000",', '"k4000"', 'not valid JSON at line 16006. Look'],
+  ['"k4000",', '"k4000,', 'not valid JSON at line 16005. Look'],
+  ['"k4000",', '"k4000", // secret', 'not valid JSON at line 16005. Look'],
+  ['"k4000"', '"k\\q"', 'not valid JSON at line 16005. Look'],
+  ['"k4000"', '['.repeat(200), 'at line 16005. The value there is too large or too deeply nested'],
+  ['"k4000"', '4000', 'Entry 4001 of "keys", on line 16007, is not valid'],
+  ['"k4000"', '"\\\\x6b7"', 'The key k7 is in the file twice'],
+  ['"version": 1', '"version": 2', 'not an export'],
+  ['"version": 1', '"version": 1, "keys": []', 'not an export'],
+  ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Look'],
+])('refuses a file that has %s replaced (%#)', async (right, wrong, message) => {
+  const validating = validateKeyFile(sourceOf(text.replace(right, wrong).replaceAll('\n', '\r\n')));
+  await expect(validating).rejects.toThrow(message);
+  await expect(validating).rejects.not.toThrow('secret');
+});
+
+it('reads only a little ahead, even if the file is one line', async () => {
+  const source = sourceOf(text.replaceAll('\n', ''));
+  let [readUpTo, count, maxAhead] = [0, 0, 0];
+  const read = (offset: number, length: number) => {
+    readUpTo = offset + length;
+    return source.read(offset, length);
+  };
+  for await (const _ of pairsIn({ ...source, read }))
+    maxAhead = Math.max(maxAhead, readUpTo / source.size - ++count / keys.length);
+  expect(count).toBe(keys.length);
+  expect(maxAhead).toBeLessThan(0.2);
+});
+
+it('decodes the same text wherever the blocks end', async () => {
+  const sample = '\ufeff{"é": "日本語日本語😀\ufeff",\r\n"b": 1}\r\n';
+  const utf32 = Buffer.from(Uint32Array.from(sample, (one) => one.codePointAt(0) ?? 0).buffer);
+  const utf16 = () => Buffer.from(sample, 'utf16le');
+  for (const bytes of [Buffer.from(sample), utf16(), utf16().swap16(), utf32, Buffer.from('"café crème"', 'latin1')])
+    for (let blockBytes = 4; blockBytes < 64; blockBytes += 4) {
+      let joined = '';
+      for await (const block of decodeBlocks(sourceOf(bytes), blockBytes)) joined += block;
+      expect(joined).toBe(decodeText(bytes));
+    }
+});
+
+const seed = 7;
+it(`accepts and refuses what JSON.parse does (seed ${seed})`, async () => {
+  const random = new Random(seed);
+  const sample = JSON.stringify({ a: [1, -2.5e30, true, null, {}, []], 'b"\\': { c: 'é\n\u0001' } }, null, 1);
+  let valid = 0;
+  for (let round = 0; round < 500; round++) {
+    const at = random.integer(1, sample.length - 1);
+    const edited =
+      sample.slice(0, at) + random.pick(Array.from('",:[]{}\\ 0e\n')) + sample.slice(at + random.integer(0, 2));
+    const reader = new JsonReader(decodeBlocks(sourceOf(edited), 4 * random.integer(1, 9)), 1000);
+    const reading = reader.value().then((value) => reader.end().then(() => value));
+    if (isJson(edited)) valid++;
+    expect(await reading.catch((error: unknown) => error instanceof JsonError && 'refused')).toEqual(
+      isJson(edited) ? JSON.parse(edited) : 'refused',
+    );
+  }
+  expect(valid).toBeGreaterThan(50);
+});
+
+const fileOf = (entries: unknown[]) => Buffer.from(JSON.stringify({ format: 'synod-keys', version: 1, keys: entries }));
+
+it.each([
+  [Buffer.from('{"keys":[{"value":"secret'), /^The file is not valid JSON at line 1. It may be cut off.$/],
+  [
+    Buffer.from('{"keys":[{"key":"a","value":"secret"},\n]}\n'),
+    /^The file is not valid JSON at line 2. .* for a missing or extra comma/,
+  ],
+  [Buffer.from('\n'), /^The file is empty.$/],
+  [Buffer.from('{"kvs":[]}'), /not an export of keys/],
+  [fileOf([{ key: 'a' }]), /Entry 1 .*either "value" or "base64"/],
+  [
+    fileOf([
+      { key: 'a', value: '' },
+      { key: 'b', base64: '!' },
+    ]),
+    /Entry 2 .*base64/,
+  ],
+  [
+    fileOf([
+      { key: 'a', value: '' },
+      { key: '\\x61', value: '' },
+    ]),
+    /a is in the file twice/,
+  ],
+  [fileOf([{ key: 'a', value: '\ud800' }]), /half a character/],
+])('refuses a bad file %#', async (file, reason) => {
+  await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
+});
