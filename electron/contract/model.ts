@@ -17,6 +17,7 @@ import { alertViewFields } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { cautionSchema, diagnosisSchema, healthSchema, ownChangeSchema, wayOutSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
+import { hostFactsSchema } from './host-facts.ts';
 import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
@@ -93,25 +94,6 @@ export const givenHostSchema = hostAddressSchema.extend({
 /** The input type: fields with a default are optional. */
 export type NewHost = z.input<typeof hostAddressSchema>;
 export type HostAddress = z.infer<typeof hostAddressSchema>;
-
-export const hostFactsSchema = z.object({
-  os: z.string(),
-  kernel: z.string(),
-  architecture: z.string(),
-  libc: z.string().nullable(),
-  hostname: z.string(),
-  user: z.string(),
-  home: z.string(),
-  /** Identifies machine and login: two hosts with the same value are the same place. */
-  machineId: z.string().nullable(),
-  cpuCount: z.number().int().nullable(),
-  memoryBytes: z.number().nullable(),
-  homeFreeBytes: z.number().nullable(),
-  serviceManager: z.enum(['systemd', 'none']),
-  privilege: z.enum(['root', 'sudo', 'none']),
-  gatheredAtUnixMs: z.number(),
-});
-export type HostFacts = z.infer<typeof hostFactsSchema>;
 
 export const reachabilitySchema = z.object({
   state: z.enum([

@@ -7,7 +7,7 @@ import {
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { type HostFacts, hostFactsSchema } from '../../../contract/model.ts';
+import { type HostFacts, hostFactsSchema } from '../../../contract/host-facts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';

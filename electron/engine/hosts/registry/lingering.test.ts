@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HostFacts } from '../../../contract/model.ts';
+import type { HostFacts } from '../../../contract/host-facts.ts';
 import { parseLoginLife } from './lingering.ts';
 
 const session = 'cgroup=0::/user.slice/user-1000.slice/session-4.scope\n';

@@ -1,6 +1,6 @@
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
 import { isInSession, killsAtLogout, logindQuestion } from '../../../../cluster-node/shared/formats/logind.ts';
-import type { HostFacts } from '../../../contract/model.ts';
+import type { HostFacts } from '../../../contract/host-facts.ts';
 import { linesAfter } from './script-output.ts';
 
 export interface LoginLife {

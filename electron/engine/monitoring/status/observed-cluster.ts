@@ -11,7 +11,8 @@ import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/c
 import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
-import type { Failure, FaultView, HostFacts } from '../../../contract/model.ts';
+import type { HostFacts } from '../../../contract/host-facts.ts';
+import type { Failure, FaultView } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import {

@@ -4,7 +4,8 @@
  */
 import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
-import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../../contract/model.ts';
+import type { HostFacts } from '../../../contract/host-facts.ts';
+import type { ClusterView, Failure, HostAddress, HostView, NodeView } from '../../../contract/model.ts';
 import { sayDamagedKeys, underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';

@@ -16,11 +16,11 @@ import {
 } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { revocationSchema } from '../../../contract/cas.ts';
 import { engineConsentSchema } from '../../../contract/consent.ts';
+import { hostFactsSchema } from '../../../contract/host-facts.ts';
 import {
   clusterIdSchema,
   folderSchema,
   hostAddressSchema,
-  hostFactsSchema,
   hostIdSchema,
   nameSchema,
   placeSchema,

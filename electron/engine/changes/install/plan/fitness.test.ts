@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HostFacts } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { Disk } from '../../../hosts/registry/disk.ts';
 import { type FitnessInput, judgeFitness, objectionsTo, overlaps } from './fitness.ts';
 

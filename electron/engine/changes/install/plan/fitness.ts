@@ -4,7 +4,7 @@
  */
 import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
-import type { HostFacts } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
 import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';

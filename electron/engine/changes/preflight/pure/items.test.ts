@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
-import type { HostFacts } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/host-facts.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { clockItems, medianOffset } from './clock-items.ts';
 import { confinementItems } from './confinement-items.ts';

@@ -1,7 +1,7 @@
 /** Checks the system: processor, memory, rights and firewall. */
 import { formatBytes, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
-import type { HostFacts } from '../../../../contract/model.ts';
+import type { HostFacts } from '../../../../contract/host-facts.ts';
 import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
 import type { Firewalld } from '../probes/firewalld.ts';
 import type { HostProbe } from '../probes/probe.ts';
