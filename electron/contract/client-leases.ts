@@ -21,7 +21,7 @@ const revocationPreviewSchema = previewSchema.extend({
 export type RevocationPreview = z.infer<typeof revocationPreviewSchema>;
 
 const progressSchema = z.object({
-  operationId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
+  revocationId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
   revoked: count,
   /** The client's leases that still exist, including those granted after the preview. */
   remaining: count,

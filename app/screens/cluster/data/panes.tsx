@@ -3,11 +3,17 @@ import type { LucideIcon } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { cn } from '../../../ui/class-names.ts';
 
+const widths = {
+  narrow: 'grid-cols-[minmax(320px,2fr)_minmax(0,3fr)]',
+  half: 'grid-cols-2',
+  wide: 'grid-cols-[minmax(0,3fr)_minmax(0,2fr)]',
+};
+
 /** A list, and beside it what is selected. */
-export function Panes({ list, detail, isWide = false }: { list: ReactNode; detail: ReactNode; isWide?: boolean }) {
-  const columns = isWide ? 'grid-cols-2' : 'grid-cols-[minmax(320px,2fr)_minmax(0,3fr)]';
+export function Panes(props: { list: ReactNode; detail: ReactNode; listWidth?: keyof typeof widths }) {
+  const { list, detail, listWidth = 'narrow' } = props;
   return (
-    <div className={cn('grid min-h-0 flex-1 grid-rows-[minmax(0,1fr)] gap-3.5', columns)}>
+    <div className={cn('grid min-h-0 flex-1 grid-rows-[minmax(0,1fr)] gap-3.5', widths[listWidth])}>
       <div className="surface flex min-h-0 flex-col overflow-hidden">{list}</div>
       <div className="surface flex min-h-0 flex-col overflow-hidden">{detail}</div>
     </div>

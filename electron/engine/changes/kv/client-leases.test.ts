@@ -51,6 +51,14 @@ it('revokes a lease that is renewed before every entry', async () => {
   expect(left()).toEqual([-1n]);
 });
 
+it('works while the cluster refuses writes for lack of space', async () => {
+  const { node, grant, preview, revoke, left } = await leaking(2);
+  await node.propose({ kind: 'admin', request: { verb: 'alarm activate', alarm: { memberId: '1', type: 1 } } });
+  grant(3n);
+  expect(await revoke(await preview('api'))).toMatchObject({ revoked: 2 });
+  expect(left()).toEqual([-1n]);
+});
+
 it('says how far it got when the majority is lost', async () => {
   const { node, preview, revoke, audit } = await leaking(5000);
   const fail = () => Boolean((node.failure = new NodeUnavailableError('timeout', true)));

@@ -56,8 +56,8 @@ export async function revocationStep(
   const { plan, why, before } = step;
   const title = titleOf(plan.by);
   const nodes = await nodesFor({ ...step, why: why ?? title });
-  const { operationId, revoked: revokedBefore } = before ?? { operationId: newId('a'), revoked: 0 };
-  const about = { operationId, kind: 'leaseRevoke', title, cluster: nodes.cluster, why };
+  const { revocationId, revoked: revokedBefore } = before ?? { revocationId: newId('a'), revoked: 0 };
+  const about = { operationId: revocationId, kind: 'leaseRevoke', title, cluster: nodes.cluster, why };
   const standing = (revoked: number) => `Revoked ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
   if (before === null) audit.progress(about, { result: 'unknown', outcome: standing(0) });
   try {
@@ -67,7 +67,7 @@ export async function revocationStep(
     const revoked = revokedBefore + value.revoked;
     const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
     audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });
-    return { operationId, revoked, remaining, isComplete, outcome };
+    return { revocationId, revoked, remaining, isComplete, outcome };
   } catch (error) {
     const cause = failureOf(error);
     const message = `${standing(revokedBefore)} The next batch failed: ${cause.message}`;

@@ -80,7 +80,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     warnings: [
       ...leftAlone(tallies),
       tallies.liveLease.count > 0 &&
-        'Keys with a live lease belong to its holder. Let that client write them, or restore single keys from their versions.',
+        'A key with a live lease belongs to the client that holds the lease. If such a key is wrong or missing, have that client write it again.',
       ...(total > 0 ? weaknesses : []),
       total === 0 &&
         tallies.writtenSince.count > 0 &&

@@ -1,5 +1,8 @@
 /** Undoing changes, against a real store behind its real API. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { atOnce } from '../../../../cluster-node/kv/steps.ts';
+import { planUndo } from '../../../../cluster-node/server/api/inspection/undo.ts';
+import { inspections } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import type { UndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { Spans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
@@ -222,6 +225,16 @@ it('leaves keys with a live lease to their holder, and lists them', async () => 
   );
   await run(store, plan);
   expect(store.content()).toEqual({ ...before, 's/config': 'good' });
+});
+
+it('gives a console of 0.4.0 only the fates that it knows', async () => {
+  const store = await keyHistory();
+  store.grant(1n);
+  const seen = store.put('leader', 'a', 1n);
+  const asked = { prefix: '', from: null, spans: [[seen, seen]], seen, requestBytes: 1000, writing: null };
+  const { tallies } = atOnce(planUndo(store.node, inspections.Undo.request.parse({ ...asked, serializable: true })));
+  expect(tallies).not.toHaveProperty('liveLease');
+  expect(tallies.lock.keys).toEqual(['leader']);
 });
 
 it('never falls back to a weaker guarantee than its preview stated', async () => {

@@ -69,7 +69,7 @@ export function LeasesView(source: Source) {
   return (
     <>
       <Panes
-        isWide
+        listWidth="wide"
         list={list}
         detail={
           lease === undefined ? nothing : <LeaseDetail key={lease} {...source} lease={lease} onRevokeBy={setRevokeBy} />

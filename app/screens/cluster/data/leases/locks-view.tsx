@@ -55,7 +55,11 @@ export function LocksView(source: Source) {
     <NothingSelected icon={Lock}>Select a lock or an election to see its holder and its queue.</NothingSelected>
   );
   return (
-    <Panes isWide list={list} detail={name === null ? nothing : <LockDetail key={name} {...source} name={name} />} />
+    <Panes
+      listWidth="half"
+      list={list}
+      detail={name === null ? nothing : <LockDetail key={name} {...source} name={name} />}
+    />
   );
 }
 
