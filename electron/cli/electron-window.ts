@@ -2,23 +2,19 @@
  * Starts the desktop application: that of the package, or Electron's binary if it is there or can be downloaded.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { installedPackage } from '../build/installed.js';
-import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { packagedWindow } from '../engine/state/computer/programs.ts';
 import { desktop } from '../engine/state/computer/system.ts';
 import { note } from './context.ts';
+import { downloadElectron } from './electron-download.ts';
 import { LATE_AFTER_MS, REPORTS, STARTED_BY_COMMAND, WITHOUT_DRIVER } from './electron-line.ts';
 import { print } from './output.ts';
 import { OWN_NODE_VARIABLE } from './resources.ts';
 
-/** Time limit for the download of Electron's binary. */
-const FETCH_TIMEOUT_MS = 90_000;
-/** Time until a failed download is tried again. */
-const RETRY_FETCH_MS = 24 * 60 * 60 * 1000;
 /** If the application fails within this time, or before it has drawn its window, it counts as not started. */
 const STARTING_MS = 15_000;
 /** If the application has not quit this long after it was asked to, it is killed. */
@@ -50,7 +46,7 @@ export async function openElectronWindow(
   events: WindowEvents,
 ): Promise<ElectronWindow | null> {
   if (!desktop.hasDisplay()) return null;
-  const found = await findWindow(stateDir, distDir);
+  const found = await findWindow(distDir, events);
   if (found === null) return null;
   const { binary } = found;
   const words = [...found.words, ...desktop.displaySwitches(), `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
@@ -101,12 +97,13 @@ export async function openElectronWindow(
   return { ended, close };
 }
 
-async function findWindow(stateDir: string, distDir: string) {
+async function findWindow(distDir: string, { offerBrowser }: WindowEvents) {
   const appDir = dirname(distDir);
   if (existsSync(join(appDir, 'app.asar')))
     return { binary: packagedWindow(distDir), words: [], folder: dirname(appDir) };
   const folder = installedPackage(appDir, 'electron') ?? join(appDir, 'node_modules/electron');
-  const binary = electronBinary(folder) ?? ((await fetchElectron(folder, stateDir)) ? electronBinary(folder) : null);
+  if (electronBinary(folder) === null) await downloadElectron(folder, offerBrowser);
+  const binary = electronBinary(folder);
   return binary === null ? null : { binary, words: [appDir], folder };
 }
 
@@ -157,24 +154,4 @@ function electronBinary(electronDir: string): string | null {
   if (override === undefined && name === null) return null;
   const binary = join(override ?? join(electronDir, 'dist'), name ?? 'electron');
   return existsSync(binary) ? binary : null;
-}
-
-async function fetchElectron(electronDir: string, stateDir: string): Promise<boolean> {
-  const memory = join(stateDir, 'electron-fetch-failed');
-  const failedAtMs = existsSync(memory) ? Number(readFileSync(memory, 'utf8')) : 0;
-  if (!existsSync(join(electronDir, 'install.js')) || Date.now() - failedAtMs < RETRY_FETCH_MS) return false;
-  note('Downloading Electron (once, about 110 MB) …');
-  const child = spawn(process.execPath, [join(electronDir, 'install.js')], {
-    stdio: ['ignore', 2, 'ignore'],
-    timeout: FETCH_TIMEOUT_MS,
-  });
-  const code = await new Promise((resolve) => {
-    child.on('exit', resolve);
-    child.on('error', () => resolve(1));
-  });
-  if (code === 0) return true;
-  note('Electron could not be downloaded, so the console opens in a browser window. The next attempt is tomorrow.');
-  makePrivateFolder(stateDir);
-  writeFileSync(memory, String(Date.now()));
-  return false;
 }

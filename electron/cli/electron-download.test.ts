@@ -1,0 +1,35 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { downloadElectron, STALLED_AFTER_MS } from './electron-download.ts';
+
+const HANGING_INSTALLER = `const fs = require('node:fs');
+fs.writeFileSync(fs.mkdtempSync(require('node:os').tmpdir() + '/part-') + '/electron.zip', Buffer.alloc(2e6));
+fs.writeFileSync(__dirname + '/started', '');
+setInterval(() => {}, 1000);`;
+
+it('shows progress, offers the browser within 10 s, and does not repeat a download that hung', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-download-'));
+  onTestFinished(() => {
+    vi.useRealTimers();
+    vi.restoreAllMocks();
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  for (const name of ['HOME', 'XDG_CACHE_HOME']) vi.stubEnv(name, folder);
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
+  writeFileSync(join(folder, 'install.js'), HANGING_INSTALLER);
+  let offers = 0;
+  const downloading = downloadElectron(folder, () => offers++);
+  while (!existsSync(join(folder, 'started'))) await new Promise(setImmediate);
+  vi.advanceTimersByTime(10_000);
+  expect(offers).toBe(1);
+  vi.advanceTimersByTime(STALLED_AFTER_MS);
+  await downloading;
+  expect(written.mock.calls.join()).toMatch(/2 MB received[^]*tries again tomorrow/);
+  written.mockClear();
+  await downloadElectron(folder, () => offers++);
+  expect(written).not.toHaveBeenCalled();
+});
