@@ -31,6 +31,7 @@ function ActionDialogOf({ action }: { action: Action }) {
       verb="Run"
       testId="preview-run"
       asksWhy
+      closesOnSuccess={['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action}
       confirm={destroys && { name }}
       // With the right name. Otherwise the preview would be refused until the name is typed.
       order={destroys ? { ...action, confirmName: name } : action}

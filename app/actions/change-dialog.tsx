@@ -3,8 +3,9 @@
  * gets the preview that is on the screen, so the consent that it sends is the one that the operator has read.
  */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { type ComponentProps, type ReactNode, useId, useReducer, useState } from 'react';
+import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
+import type { Preview } from '../../electron/contract/preview.ts';
 import { isRunning, useOperation } from '../live/operations.ts';
 import { delayed } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
@@ -37,6 +38,11 @@ interface Terms {
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
 }
+
+/** The dialog itself acts on these fields of a preview. */
+type AnyPreview =
+  | (object & Partial<Pick<Preview, 'losses'>> & { refusals?: Readonly<Preview['refusals']> | undefined })
+  | undefined;
 
 export interface Previewing<Order, Shown> {
   readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
@@ -87,6 +93,8 @@ interface Props<Order, Shown, Result> extends Terms {
   /** Text of the button that previews again after the operation has failed. */
   readonly retry?: string;
 
+  /** For an operation whose result is visible on the screen behind the dialog. */
+  readonly closesOnSuccess?: boolean;
   /** false: the dialog stays at its form, with a new preview. */
   readonly isDone?: (result: Result) => boolean;
   /** Called in place of `onClose` after success. */
@@ -101,7 +109,7 @@ const AGAIN_MS = 2000;
 
 export const ACCEPT_OUTAGE = 'Accept that writes may stop during the change';
 
-export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Order, Shown, Result>) {
+export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(props: Props<Order, Shown, Result>) {
   const { order, preview, cluster, onClose, onStop, isDone = () => true } = props;
   const formId = useId();
   const why = useField();
@@ -120,6 +128,10 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
   const sent = sending.isSuccess && isDone(sending.data) ? sending : null;
   const operationId = operationIdOf(sent?.data);
   const operation = useOperation(operationId);
+  const isOver = props.closesOnSuccess === true && operation?.state === 'succeeded' && !operation.remedies?.length;
+  useLayoutEffect(() => {
+    if (isOver) onClose();
+  }, [isOver, onClose]);
   const isFormOnly = preview?.button !== undefined && !hasLeftForm;
   const isOpenToChange = sent === null && !isPending;
 
@@ -128,7 +140,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
   const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
-  const { losses = [] } = (shown ?? {}) as { losses?: string[] };
+  const losses = shown?.losses ?? [];
   const ofLosses = losses.length > 0 && { label: 'Accept what clients or data lose', hint: losses.join(' ') };
   const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses] }, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
@@ -257,7 +269,7 @@ const CONTINUES = 'This continues if you close the dialog.';
 const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
 
 const operationIdOf = (result: unknown) => (result as { operationId?: string } | undefined)?.operationId ?? null;
-const isRefused = (shown: unknown) => Boolean((shown as { refusals?: unknown[] } | undefined)?.refusals?.length);
+const isRefused = (shown: AnyPreview) => Boolean(shown?.refusals?.length);
 
 /** `isOutdated`: what is shown belongs to what was typed before. */
 function usePreviewOf<Order, Shown>(

@@ -3,7 +3,7 @@ import type { Happenings } from '../../../electron/contract/incidents.ts';
 import { chronicleOf } from './chronicle.ts';
 
 it('lists the beginning of an operation once', () => {
-  const events = [1, 2].map((atUnixMs) => ({ atUnixMs, subject: 'Kill node-1', text: 'begun' }));
+  const events = [1, 2].map((atUnixMs) => ({ atUnixMs, level: 'action', subject: 'Kill node-1', text: 'begun' }));
   const actions = [{ startedAtUnixMs: 1, title: 'Kill node-1', who: 'ann@desk', why: null }];
   const lines = chronicleOf({ events, actions, notes: [] } as unknown as Happenings, { fromUnixMs: 0, toUnixMs: 9 });
   expect(lines.map(({ text }) => text)).toEqual(['by ann@desk', 'begun']);

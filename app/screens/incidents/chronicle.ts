@@ -14,8 +14,10 @@ interface Happening {
 /** The events, operators' actions and notes of a period in one list, oldest first. */
 export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Period): Happening[] {
   // An operation's beginning is both an event and an action. The action says who began it.
-  const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title} begun`));
-  const others = events.filter(({ atUnixMs, subject, text }) => !begun.has(`${atUnixMs} ${subject} ${text}`));
+  const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title}`));
+  const others = events.filter(
+    ({ atUnixMs, subject, level }) => level !== 'action' || !begun.has(`${atUnixMs} ${subject}`),
+  );
   return [
     ...others.map(
       ({ eventId, atUnixMs, level, subject, text }): Happening => ({

@@ -71,7 +71,6 @@ try {
   await page.getByTestId('inject').click();
   await page.getByTestId('preview-run').click();
   await page.getByTestId('fault-banner').waitFor();
-  await page.getByRole('button', { name: 'Close' }).first().click();
   await tab(/^Overview/).click();
   await page.getByTestId('node-condition-node-1').getByText('minority').waitFor();
   await picture(page, 'partition');

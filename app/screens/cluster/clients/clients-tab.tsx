@@ -185,7 +185,7 @@ export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?:
   const failed = recently(({ calls }) => failuresIn(calls));
   // Clients that cannot connect make no requests. An aborted handshake alone is no finding.
   const isShutOut = (clients?.findings.length ?? 0) > 0;
-  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'clients fail' : null;
+  const errors = failed > 0 ? `${perSecond(failed)} failed` : isShutOut ? 'clients fail' : null;
   const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
   const isKnown = counting.length > 0;
   return (

@@ -89,7 +89,7 @@ describe('the timeline', () => {
     timeline.takeOperation({ ...begun, state: 'succeeded', endedAtUnixMs: now, outcome: 'node-3 is stopped.' });
     now += 6000;
     from(1, [event('peerDown', { memberSlot: 2 })]);
-    expect(told()).toEqual(['Stop node-3 begun', 'node-3 is stopped.', 'node-2 is no longer connected to node-1']);
+    expect(told()).toEqual(['Stop node-3 (started)', 'node-3 is stopped.', 'node-2 is no longer connected to node-1']);
   });
 
   it.each<[string, Partial<Operation>, string[]]>([

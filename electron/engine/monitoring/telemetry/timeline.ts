@@ -219,7 +219,7 @@ export class Timeline {
         ...about,
         level: 'action',
         subject: title,
-        text: 'begun',
+        text: '(started)',
         atUnixMs: operation.startedAtUnixMs,
       });
       return;
