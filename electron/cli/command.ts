@@ -1,6 +1,7 @@
 /**
  * The frame of every command. Its arguments and options are data, and the types of what `run` is given are inferred
- * from them: `<key>` is `given.key`, and `--as-known-by <node>` is `given.asKnownBy`.
+ * from them: `<key>` is `given.key`, and `--as-known-by <node>` is `given.asKnownBy`. An omitted `<cluster>` is filled
+ * in once the engine is open, so a command that needs it earlier declares `[cluster]`.
  */
 import { Argument, type Command, Option } from 'commander';
 import type { EngineClient } from '../serve/engine-socket.ts';
@@ -13,6 +14,8 @@ import {
   withEngineAnew,
   withEngineToRead,
 } from './context.ts';
+import { storedCluster } from './find.ts';
+import { relaxClusterArgument } from './grammar/cluster-argument.ts';
 import type { ReadingClient } from './reading-client.ts';
 
 /** An argument or option. Where its help says all, that text stands in its place. */
@@ -107,10 +110,15 @@ export function command<
       added.addArgument(described(one, spec.args?.[one.name()]));
     for (const [flags, input] of Object.entries<Inputs[string]>(spec.options ?? {}))
       added.addOption(described(new Option(flags), input));
+    relaxClusterArgument(added);
     added.action(async () => {
       const given = givenTo(added) as Arguments<Usage, A> & Given<O>;
       const prepared = (await spec.prepare?.(given)) as Prepared;
-      const run = async (client?: ReadingClient) => void (await spec.run(given, client as Clients[E], prepared));
+      const run = async (client?: ReadingClient) => {
+        if (client !== undefined && args[0] === '<cluster>' && added.processedArgs[0] === undefined)
+          Object.assign(given, { cluster: (await storedCluster(client, undefined)).name });
+        await spec.run(given, client as Clients[E], prepared);
+      };
       const engines = { existing: withEngine, anew: withEngineAnew, reading: withEngineToRead, none: () => run() };
       await engines[spec.engine ?? 'existing'](given, run).catch((error: unknown) => {
         if (!(error instanceof OnlyShown)) throw error;

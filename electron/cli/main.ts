@@ -12,12 +12,14 @@ import {
   planExitCodes,
   UsageError,
 } from './context.ts';
+import { respell } from './grammar/spellings.ts';
+import { suggestionFor } from './grammar/suggestions.ts';
 import { connectToLauncher, endForOthers, whenRunning } from './launcher.ts';
 import { linesOf } from './lines.ts';
 import { flushOutput, outliveOutput, outputGone, print, printJson } from './output.ts';
 import { createProgram } from './program.ts';
 import { endAsInterrupted, launcherGotCtrlC, wasInterrupted } from './signals.ts';
-import { parserError, withWholeCommand } from './wrong-use.ts';
+import { parserError } from './wrong-use.ts';
 
 /** Set by the build from package.json. */
 declare const __SYNOD_VERSION__: string;
@@ -25,7 +27,7 @@ declare const __SYNOD_VERSION__: string;
 const program = createProgram(__SYNOD_VERSION__, {
   writeOut: (text) => (isJson() ? (helpText += text) : print(linesOf(text))),
   writeErr: (text) => print(linesOf(text), 'stderr'),
-  outputError: (text, write) => write(withWholeCommand(program, parserError(text))),
+  outputError: (text, write) => write(parserError(text)),
 });
 let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
@@ -39,6 +41,11 @@ outliveOutput();
 connectToLauncher(launcherGotCtrlC);
 
 try {
+  const line = respell(program, process.argv.slice(2));
+  const suggestion = suggestionFor(program, line);
+  if (suggestion !== null) line.command.error(suggestion);
+  // Commands that are printed for the user to repeat are made from these words.
+  process.argv.splice(2, Infinity, ...line.words);
   await program.parseAsync(process.argv);
 } catch (error) {
   process.exitCode = report(error);

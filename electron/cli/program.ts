@@ -1,5 +1,5 @@
 /** All commands and options of `synod`. Each file in `commands/` has some. */
-import { Command, Help, type OutputConfiguration } from 'commander';
+import { Command, type OutputConfiguration } from 'commander';
 import { group } from './command.ts';
 import { adoptCommands } from './commands/adopt.ts';
 import { alertCommands } from './commands/alert.ts';
@@ -35,11 +35,12 @@ import { slotsCommand } from './commands/slots.ts';
 import { statusCommands } from './commands/status.ts';
 import { whatIfCommands } from './commands/what-if.ts';
 import { type GlobalOptions, keepSudoPassword, note, UsageError } from './context.ts';
+import { addOverview } from './grammar/overview.ts';
 import { checkOptionValues } from './options.ts';
 import { secretFromStdin } from './text-input.ts';
 import { sayUsageAfterErrors } from './wrong-use.ts';
 
-/** In the order of the help. */
+/** In the order of each group's help. */
 const commands = [
   consoleCommands,
   group('host', 'manage the hosts of the fleet'),
@@ -90,7 +91,10 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     // Omits "[options]", which all commands have, to leave room for the descriptions.
     .configureHelp({
       minWidthToWrap: 20,
-      subcommandTerm: (one) => new Help().subcommandTerm(one).replace(' [options]', ''),
+      subcommandTerm: (one) =>
+        `${one.name()} ${one.usage()}`
+          .replace(one.name() === 'help' ? ' [options]' : / \[(options|command)\]/g, '')
+          .trim(),
     })
     .configureOutput(output);
   program.hook('preAction', async (_program, command) => {
@@ -104,6 +108,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     keepSudoPassword(await secretFromStdin('--sudo-password-stdin', "sudo's password: "));
   });
   for (const add of [...commands, ...helpCommands(program)]) add(program);
+  addOverview(program);
   checkOptionValues(program, note);
   sayUsageAfterErrors(program);
   return program;

@@ -30,7 +30,8 @@ export async function rehearse(
   const { file, cluster } = given;
   const request = { cluster, from: file === undefined ? undefined : locationOf(file), ...(await secretsOf(given)) };
   // The engine compares the result with what the nodes report.
-  await (file === undefined ? observedCluster(client, cluster) : observedFleet(client));
+  if (file === undefined) request.cluster = (await observedCluster(client, cluster)).name;
+  else await observedFleet(client);
   const rehearsal = await followReplay((signal) => client.restores.rehearse(request, { signal }));
   const { problems, notes } = rehearsal;
   printResult(given, { ok: problems.length === 0, rehearsal }, () => [

@@ -58,7 +58,7 @@ const configureOptions = {
 };
 
 export const backupCommands = [
-  command('cluster backup <cluster>', {
+  command('cluster backup [cluster]', {
     about: 'save all acknowledged writes to a file on this computer',
     options: {
       ...toOption,
@@ -138,8 +138,6 @@ compares checksums. It changes no host and keeps no data. Exit code 1: the recov
 cannot be restored, files are damaged or missing, or it is far behind the cluster.`,
     engine: 'reading',
     prepare({ file, cluster }) {
-      if (file === undefined && cluster === undefined)
-        throw new UsageError('give a backup, a backup destination, or --cluster');
       if (file !== undefined && cluster !== undefined && !isDestination(file))
         throw new UsageError(`--cluster needs a backup destination, and ${file} is not a directory`);
     },

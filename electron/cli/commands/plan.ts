@@ -15,7 +15,7 @@ import {
 import { command, type Given } from '../command.ts';
 import { agree, agreeToPlan, type Consent, noteSteps } from '../consent.ts';
 import { note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
-import { parseName } from '../find.ts';
+import { parseName, storedCluster } from '../find.ts';
 import { follow, printOutcome } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { observedCluster } from '../observed.ts';
@@ -52,8 +52,8 @@ export const planCommands = [
       if (file && given.flags.length > 1)
         throw new UsageError('--file describes the whole cluster: give no other option with it');
       if (file) return planFromFile({ ...given, file });
-      const name = namedCluster(given.cluster);
       return withEngine(given, async (client) => {
+        const name = await nameOf(client, given.cluster);
         const { fleet, existing } = await findDescribed(client, name, given);
         const request = existing ? { clusterId: existing.clusterId } : await newCluster(fleet, name, given);
         const plan = await client.clusters.plan(request);
@@ -71,17 +71,16 @@ export const planCommands = [
     run({ file, ...given }) {
       if (file) return applyFromFile({ ...given, file });
       if (given.confirm !== undefined) throw new UsageError('--confirm needs --file');
-      const name = namedCluster(given.cluster);
-      return withEngine(given, (client) => apply(client, name, given));
+      return withEngine(given, async (client) => apply(client, await nameOf(client, given.cluster), given));
     },
   }),
 ];
 
 const planOf = (client: EngineClient, { clusterId }: ClusterView) => client.clusters.plan({ clusterId });
 
-function namedCluster(text: string | undefined): string {
-  if (text === undefined) throw new UsageError('give a cluster, or --file');
-  return parseName(text);
+/** A named cluster need not exist yet. */
+async function nameOf(client: EngineClient, text: string | undefined): Promise<string> {
+  return text === undefined ? (await storedCluster(client, undefined)).name : parseName(text);
 }
 
 /** Throws UsageError if the cluster exists, and is not as the options describe it. */

@@ -71,17 +71,21 @@ keeps revision and history, and "cluster create" continues without the file.`,
       const target = targetOf(given);
       if (target === null && given.file === undefined)
         throw new UsageError('give a backup, or a moment with --at or --revision');
-      if (target === null && given.cluster !== undefined) throw new UsageError('--cluster needs --at or --revision');
-      refuseMixed(given);
-      return { target, revisionBump: parseBump(given), name: given.into ?? parseName(given.name ?? '') };
+      // A single backup needs no source cluster, so there --cluster can only mean the cluster to restore into.
+      const isInto = target === null && given.cluster !== undefined;
+      if (isInto && (given.into ?? given.name) !== undefined)
+        throw new UsageError('beside --into or --name, --cluster needs --at or --revision');
+      const inPlace = isInto ? given.cluster : given.into;
+      refuseMixed(inPlace, given);
+      return { target, inPlace, revisionBump: parseBump(given), name: inPlace ?? parseName(given.name ?? '') };
     },
-    async run({ file, ...given }, client, { target, revisionBump, name }) {
+    async run({ file, ...given }, client, { target, inPlace, revisionBump, name }) {
       const open = async (into: string): Promise<Opened> => {
         if (target === null) return { path: await openBackup(client, file ?? '', given), name: locationOf(file ?? '') };
         const replayed = await replayMoment(client, { target, into, place: file }, given);
         return { path: replayed.path, name: replayed.name, pinned: pinnedTo(target, replayed) };
       };
-      if (given.into !== undefined) {
+      if (inPlace !== undefined) {
         // A wrong name must not wait for a long replay.
         const cluster = await storedCluster(client, name);
         refuseOtherName(given, cluster.name);
@@ -172,7 +176,7 @@ After an interruption, run it again, or "cluster abandon". Exit code 2: only sho
 ];
 
 /** Throws UsageError unless the options describe either a restore in place or a new cluster. */
-function refuseMixed({ into, name, hosts, flags }: Given<typeof restoreOptions>): void {
+function refuseMixed(into: string | undefined, { name, hosts, flags }: Given<typeof restoreOptions>): void {
   const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
   const stray = flags.find((flag) => foreign.has(flag));
   if (stray && into) throw new UsageError(`${stray} describes a new cluster, and --into keeps everything but the data`);

@@ -1,0 +1,102 @@
+import type { Command } from 'commander';
+import { expect, it } from 'vitest';
+import { createProgram } from '../program.ts';
+import { examples } from './overview.ts';
+import { pathOf, respell } from './spellings.ts';
+import { suggestionFor } from './suggestions.ts';
+
+const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
+const program = createProgram('', {});
+const nameOf = (command: Command) => pathOf(command).join(' ');
+const respelled = (line: string) => respell(program, line.split(' ')).words.join(' ');
+const suggested = (line: string) => suggestionFor(program, respell(program, line.split(' ')));
+
+/** Parses the line without running it. Resolves with the command's arguments. */
+async function parse(line: string): Promise<unknown[]> {
+  const fresh = createProgram('', { writeErr: () => {} });
+  const { words, command } = respell(fresh, line.trim().split(/ +/));
+  command.action(() => {});
+  await fresh.parseAsync(words, { from: 'user' });
+  return command.processedArgs;
+}
+
+it('takes every cluster argument as --cluster too, in any position, or not at all', async () => {
+  const commands = allOf(program).filter(({ registeredArguments: [first] }) => first?.name() === 'cluster');
+  expect(commands.length).toBeGreaterThan(30);
+  // It declares both forms itself, since its option also filters the backups of a destination.
+  for (const command of commands.filter((one) => nameOf(one) !== 'backup list')) {
+    const args = command.usage().match(/(?<=<)\w+/g) ?? [];
+    const options = command.options.filter(({ mandatory }) => mandatory).map(({ long }) => `${long} x`);
+    const [name, rest] = [nameOf(command), [...args, ...options].join(' ')];
+    for (const line of [`${name} c ${rest}`, `${name} ${rest} --cluster c`, `--cluster=c ${name} ${rest}`])
+      expect(await parse(line), line).toEqual(['c', ...args]);
+    expect(await parse(`${name} ${rest}`), name).toEqual([undefined, ...args]);
+  }
+});
+
+it.each([
+  ['cluster destroy a --cluster b', 'two clusters'],
+  ['cluster destroy --yes', 'needs the name of the cluster'],
+  ['cluster rm --yes', 'needs the name of the cluster'],
+  ['cluster replace-node node-1 --cluster c', "missing required argument 'host'"],
+  ['kv undo a --until 5m', 'unknown option'],
+  ['kv diff a --since 5', 'unknown option'],
+  ['--cluster c host remove db1', 'unknown option'],
+])('refuses %s', (line, reason) => expect(parse(line)).rejects.toThrow(reason));
+
+it('leaves the spelling of every command alone, and accepts the usual verbs for it', () => {
+  const removals = ['delete', 'del', 'rm', 'remove'];
+  for (const command of allOf(program).slice(1)) {
+    const verb = command.name();
+    const others = [...removals, 'destroy'].includes(verb) ? removals : verb === 'list' ? ['ls'] : [];
+    for (const typed of [verb, ...others])
+      expect(respelled(pathOf(command).with(-1, typed).join(' '))).toBe(nameOf(command));
+  }
+});
+
+it('takes --since and --until for every time range', () => {
+  const names = allOf(program)
+    .filter(({ options }) => options.some(({ flags }) => flags === '--from <time>'))
+    .map(nameOf);
+  expect(names.length).toBeGreaterThan(5);
+  for (const name of names) expect(respelled(`${name} --since 1h --until=5m`)).toBe(`${name} --from 1h --to=5m`);
+});
+
+it.each([
+  ['logs node-1', 'node log node-1'],
+  ['--state ls nodes --json ls', '--state ls --json status'],
+  ['backup create --to f', 'cluster backup --to f'],
+  ['help backup restore', 'help cluster restore'],
+  ['user rm rm', 'auth user delete rm'],
+  ['kv undo --since 5m --why --since -- --since', 'kv undo --to 5m --why --since -- --since'],
+])('reads "%s" as "%s"', (typed, meant) => expect(respelled(typed)).toBe(meant));
+
+it.each([
+  ['stop node-1', 'node stop'],
+  ['get hosts', 'host list'],
+  ['delete cluster c', 'cluster destroy'],
+  ['delete backup b', 'backup'],
+  ['endpoint health', 'status'],
+  ['snapshot save f', 'cluster backup --to FILE'],
+])('answers "%s" with "%s"', (typed, meant) => expect(suggested(typed)).toContain(`mean synod ${meant}?`));
+
+it('never suggests the command of another group', () => {
+  const verbs = new Set(allOf(program).map((one) => one.name()));
+  const strays = program.commands.flatMap((group) =>
+    [...verbs]
+      .map((verb) => `${group.name()} ${verb}`)
+      .filter((line) =>
+        suggested(line)
+          ?.match(/synod [\w-]+/g)
+          ?.some((one) => one !== `synod ${group.name()}`),
+      ),
+  );
+  expect(strays).toEqual(['cluster failover']);
+});
+
+it('lists every command under a job, and has examples that parse', async () => {
+  expect(program.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
+  expect(program.commands[0]?.name()).toBe('demo');
+  expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(examples)));
+  for (const [name, lines] of Object.entries(examples)) for (const line of lines) await parse(`${name} ${line}`);
+});

@@ -1,0 +1,110 @@
+/**
+ * Accepts the words that users of kubectl and etcdctl try first. They are rewritten before the line is parsed, so help,
+ * completion and printed commands know only one spelling of each.
+ */
+import type { Command } from 'commander';
+import { subcommand } from '../command.ts';
+
+/** A word on the left means the first word on the right that its group of commands has. */
+const verbs: readonly (readonly [typed: string[], meant: string[]])[] = [
+  [
+    ['delete', 'del', 'rm', 'remove'],
+    ['delete', 'del', 'remove', 'destroy'],
+  ],
+  [
+    ['add', 'create'],
+    ['add', 'create'],
+  ],
+  [['ls'], ['list']],
+  [
+    ['get', 'show', 'describe', 'info'],
+    ['get', 'show', 'status'],
+  ],
+  [['set'], ['put']],
+  [['config'], ['configure']],
+];
+
+/** Commands that are in another place than people expect, and take the arguments that people expect. */
+const moved = new Map(
+  Object.entries({
+    log: 'node log',
+    'node list': 'status',
+    'node status': 'status',
+    'node add': 'cluster add-node',
+    'node remove': 'cluster remove-node',
+    'node replace': 'cluster replace-node',
+    'cluster health': 'status',
+    'backup create': 'cluster backup',
+    'backup restore': 'cluster restore',
+    'kv history': 'kv versions',
+    'lease delete': 'lease revoke',
+    'fault delete': 'fault heal',
+    user: 'auth user',
+    role: 'auth role',
+    'auth user list': 'auth status',
+    'auth role list': 'auth status',
+    'clients list': 'clients',
+  }),
+);
+
+/** The word itself, its singular or plural, and its synonyms. */
+export function readingsOf(word: string): string[] {
+  const otherNumber = word.endsWith('s') ? word.slice(0, -1) : `${word}s`;
+  return [word, otherNumber, ...(verbs.find(([typed]) => typed.includes(word))?.[1] ?? [])];
+}
+
+/** The words that lead to a command, without "synod". */
+export const pathOf = (command: Command): string[] =>
+  command.parent === null ? [] : [...pathOf(command.parent), command.name()];
+
+/** The command that `word` means after `group`. */
+export function commandMeant(program: Command, group: Command, word: string): Command | undefined {
+  const elsewhere = (name: string) =>
+    moved
+      .get([...pathOf(group), name].join(' '))
+      ?.split(' ')
+      .reduce<Command | undefined>((above, part) => above && subcommand(above, part), program);
+  // At the top, "get" and "show" are followed by an object, and do not mean the status.
+  const readings = readingsOf(word).slice(0, group === program ? 2 : undefined);
+  return readings.map((name) => subcommand(group, name) ?? elsewhere(name)).find(Boolean);
+}
+
+export interface Respelled {
+  readonly words: string[];
+  /** The last command or group that was recognized, and the words after it. */
+  readonly command: Command;
+  readonly rest: readonly string[];
+}
+
+export function respell(program: Command, typed: readonly string[]): Respelled {
+  const [rest, globals, cluster]: [string[], string[], string[]] = [[...typed], [], []];
+  let command = program;
+  for (let [word] = rest; word !== undefined && command.commands.length > 0; [word] = rest) {
+    const [flag, value] = word.split('=');
+    const global = program.options.find(({ long }) => long === flag);
+    const length = value === undefined && (global?.required ?? true) ? 2 : 1;
+    if ((global || flag === '--cluster') && rest.length >= length) {
+      (global ? globals : cluster).push(...rest.splice(0, length));
+      continue;
+    }
+    const next = commandMeant(program, command, word);
+    if (next === undefined) break;
+    command = next;
+    rest.shift();
+  }
+  const tail =
+    command.name() === 'help' && rest.length > 0 ? respell(program, rest).words : respellOptions(command, rest);
+  const isUnknown = command.commands.length > 0 && command.options.every(({ long }) => long !== '--cluster');
+  return { words: [...globals, ...pathOf(command), ...(isUnknown ? [] : cluster), ...tail], command, rest };
+}
+
+/** `kv undo` has only `--to`: going back to a time undoes the changes since then. */
+function respellOptions({ options }: Command, words: readonly string[]): string[] {
+  const times = ['--from', '--to'].filter((flag) => options.some(({ flags }) => flags === `${flag} <time>`));
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return words.map((word, at) => {
+    const isValue = options.some(({ long, required }) => required && long === words[at - 1]);
+    if (isValue || at >= end) return word;
+    return word.replace(/^--(since|until)(?==|$)/, (flag) => times[flag === '--since' ? 0 : 1] ?? flag);
+  });
+}
