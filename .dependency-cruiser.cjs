@@ -213,7 +213,7 @@ module.exports = {
     ...strictOrder('app-order', 'app', appOrder),
     ...strictOrder('node-order', 'cluster-node', nodeOrder),
     ...Object.entries(nodeOrdersWithin).flatMap(([folder, order]) =>
-      strictOrder(`node-${folder}-order`, `cluster-node/${folder}`, order),
+      strictOrder(`${folder}-order-in-node`, `cluster-node/${folder}`, order),
     ),
     ...strictOrder('engine-order', 'electron/engine', engineOrder),
     ...Object.entries(ordersWithin).flatMap(([folder, order]) =>
