@@ -55,6 +55,25 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     await remove(agent);
   });
 
+  it("gets a supervisor of the new release from the login's systemd at an upgrade", async () => {
+    const node: InstalledNode = { host, place, user: 'plain', nodeId, userUnit: true };
+    await install(node);
+    const agent = await agentOf(node);
+    const { pid } = await agent.call('start', { nodeId });
+    const supervisor = () => host.root(`ps -o pid=,cgroup= -p $(pgrep -u plain -f 'supervise --node-dir')`);
+    const before = await supervisor();
+    const { configDir, versionLinks } = place.node(nodeId);
+    await host.root(`old=$(readlink -f ${versionLinks.release}); cp -a $old $old-next
+      ln -sfn $old-next ${versionLinks.release}; sed -i "s|$old/|$old-next/|" ${configDir}/launch.json`);
+    expect((await agent.call('restart', { nodeId })).pid).not.toBe(pid);
+    const after = await supervisor();
+    expect(after).not.toBe(before);
+    expect(after).toContain(unit.name);
+    await agent.call('restart', { nodeId });
+    expect(await supervisor()).toBe(after);
+    await remove(agent);
+  });
+
   it('is started with the host where the login has one, and outlives a killed supervisor', async () => {
     const node: InstalledNode = { host, place, user: 'plain', nodeId, userUnit: true };
     await install(node);
