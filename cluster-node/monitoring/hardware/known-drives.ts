@@ -11,7 +11,7 @@ import {
   driveSchema,
 } from '../../shared/contract/host/hardware.ts';
 import type { DriveReading } from '../../shared/contract/host/host-report.ts';
-import { isRaidVolume } from '../../shared/formats/smartctl.ts';
+import { isDetachable, isRaidVolume } from '../../shared/formats/smartctl.ts';
 import { baselineOf, identityOf, judgeDrive, nameOf } from '../../shared/judgement/drive-verdict.ts';
 import type { HostReason } from '../../shared/judgement/host-troubles.ts';
 
@@ -31,8 +31,6 @@ export type KnownDrive = z.infer<typeof knownDriveSchema>;
 export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
 
 const MOST_KNOWN = 128;
-/** Volumes of iSCSI targets, hypervisors and clouds. Some of them make up SMART values. */
-const VOLUME_MODELS = /virtual|iscsi|^lio-org|elastic block stor|persistentdisk|nvme_card-pd|msft nvme accelerator/i;
 
 export function afterReading(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
   const { found, atUnixMs } = reading;
@@ -86,13 +84,6 @@ export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray 
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
   return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
-}
-
-/** Whether attaching and detaching the device is routine. A SCSI volume passes SMART without measuring anything. */
-function isDetachable({ isExternal, model, protocol, passed, attributes, celsius, powerOnHours }: Drive): boolean {
-  const measuresNothing =
-    protocol === 'SCSI' && passed === true && attributes.length === 0 && !celsius && !powerOnHours;
-  return isExternal === true || measuresNothing || VOLUME_MODELS.test(model ?? '');
 }
 
 /** Behind a controller, the number in the type tells drives apart. */

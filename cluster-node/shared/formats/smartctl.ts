@@ -122,6 +122,24 @@ export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
   return RAID_MODELS.some((pattern) => pattern.test(model ?? ''));
 }
 
+/** Volumes of iSCSI targets, hypervisors and clouds. Some of them make up SMART values. */
+const VOLUME_MODELS = /virtual|iscsi|^lio-org|elastic block stor|persistentdisk|nvme_card-pd|msft nvme accelerator/i;
+
+/** Whether attaching and detaching the device is routine. A SCSI volume passes SMART without measuring anything. */
+export function isDetachable({
+  isExternal,
+  model,
+  protocol,
+  passed,
+  attributes,
+  celsius,
+  powerOnHours,
+}: Drive): boolean {
+  const measuresNothing =
+    protocol === 'SCSI' && passed === true && attributes.length === 0 && !celsius && !powerOnHours;
+  return isExternal === true || measuresNothing || VOLUME_MODELS.test(model ?? '');
+}
+
 export function unknownDrive({ device, type }: DriveAddress, why: string): Drive {
   const nothing = {
     protocol: null,
