@@ -9,14 +9,14 @@ import {
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-const combinations: Record<Combination, (values: readonly number[]) => number | null> = {
+const combinations: Record<Exclude<Combination, 'mean'>, (values: readonly number[]) => number | null> = {
   last: (values) => values.at(-1) ?? null,
   max: (values) => Math.max(...values),
-  mean: (values) => sum(values) / values.length,
   sum,
 };
 
 export function combine(parts: readonly Measurement[]): Measurement {
+  if (parts.length === 1 && parts[0]) return parts[0];
   const byPeer = Map.groupBy(
     parts.flatMap(({ peers }) => peers),
     ({ memberSlot }) => memberSlot,
@@ -30,10 +30,15 @@ export function combine(parts: readonly Measurement[]): Measurement {
 
 function combineFigures<Name extends string>(
   figures: Record<Name, Combination>,
-  parts: readonly Record<NoInfer<Name>, number | null>[],
+  parts: readonly (Record<NoInfer<Name>, number | null> & { readonly spanMs?: number })[],
 ): Record<Name, number | null> {
   return mapFigures(figures, (name) => {
-    const known = parts.flatMap((part): number | never[] => part[name] ?? []);
-    return known.length === 0 ? null : combinations[figures[name]](known);
+    const known = parts.map((part): number | null => part[name]).filter((value) => value !== null);
+    const combination: Combination = figures[name];
+    if (known.length === 0) return null;
+    if (combination !== 'mean') return combinations[combination](known);
+    // Parts from different tiers differ in length.
+    const weights = parts.filter((part) => part[name] !== null).map(({ spanMs }) => spanMs || 1);
+    return sum(known.map((value, at) => value * (weights[at] ?? 1))) / sum(weights);
   });
 }

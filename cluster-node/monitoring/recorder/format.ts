@@ -1,17 +1,44 @@
 /**
- * The files of the flight recorder, in `recorder/` of the data folder. Each track is a series of numbered files of
- * which the oldest is deleted. A line is one JSON array: the three parts of a `Stamp`, then a sample, an event or the lists of who called.
+ * The files of the flight recorder, in `recorder/` of the data directory. Each track is a bounded series of numbered
+ * files. A line is one JSON array: the three parts of a `Stamp`, then a sample, an event, traffic lists or a block.
  * Readers skip lines that do not parse, so a torn write costs one line.
  */
 import { readdir } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
+import { deflateSync, inflateSync } from 'node:zlib';
 import { readProc } from '../metrics/read-proc.ts';
 
 export const FILE_BYTES = 512 * 1024;
-/** Files kept of each track: 32 MiB in all. They hold an hour of seconds and a day of tens while a line is under 1270 bytes. */
-export const keptFiles = { seconds: 10, tens: 22, events: 12, traffic: 20 } as const;
+/**
+ * Files kept of each track: 128 MiB in all. While a line is under 1,200 bytes, they hold an hour of seconds, a day of
+ * tens, three weeks of minutes and 13 months of hours.
+ */
+export const keptFiles = {
+  seconds: 10,
+  tens: 22,
+  minutes: 72,
+  hours: 24,
+  events: 12,
+  traffic: 20,
+  failures: 64,
+  slowdowns: 32,
+} as const;
 export type Track = keyof typeof keptFiles;
+
+/** The tracks of samples, and the time that one sample covers. */
+export const STEP_MS = { seconds: 1000, tens: 10_000, minutes: 60_000, hours: 3_600_000 } as const;
+export type Tier = keyof typeof STEP_MS;
+
+/**
+ * The tracks of blocks. A block is a compressed copy of one minute of the tracks `seconds`, `events` and `traffic`.
+ * There are two tracks so that a host that is often slow cannot displace the record of an outage.
+ */
+export const detailTracks = ['failures', 'slowdowns'] as const;
+export type DetailTrack = (typeof detailTracks)[number];
+export const isDetailTrack = (track: Track): track is DetailTrack => track === 'failures' || track === 'slowdowns';
+/** In characters, before compression. */
+export const MAX_BLOCK_LENGTH = FILE_BYTES / 2;
 
 /** A moment by two clocks. The uptime cannot be set, so it dates a line even if the wall clock was stepped since. */
 export interface Stamp {
@@ -19,6 +46,13 @@ export interface Stamp {
   /** Identifies the boot of the host; empty: unknown. */
   readonly bootId: string;
   readonly uptimeMs: number;
+}
+
+export interface StampedLine {
+  readonly track: Track;
+  readonly stamp: Stamp;
+  /** Without the newline. */
+  readonly text: string;
 }
 
 let bootId: string | undefined;
@@ -37,6 +71,36 @@ export function lineOf(stamp: Stamp, content: unknown): string {
 export function stampOf(line: string): Stamp | null {
   const found = /^\[(\d{1,15}),"(\w*)",(\d{1,15}),/.exec(line);
   return found && { unixMs: Number(found[1]), bootId: found[2] ?? '', uptimeMs: Number(found[3]) };
+}
+
+/** The span of a sample, without parsing its figures. null: the line is damaged. */
+export function spanOf(line: string): number | null {
+  const found = line.endsWith(']]]') ? /,\[(\d{1,15}),\[/.exec(line) : null;
+  return found && Number(found[1]);
+}
+
+/** One line with the stamp of the last of `lines`. */
+export function blockOf(lines: readonly StampedLine[]): string {
+  const last = lines.at(-1);
+  const content = lines.map(({ track, text }) => `${track} ${text}`).join('\n');
+  return last === undefined ? '' : lineOf(last.stamp, deflateSync(content).toString('base64'));
+}
+
+/** Empty if the block is damaged. */
+export function linesInBlock(block: string): StampedLine[] {
+  try {
+    const bytes = inflateSync(Buffer.from(String(contentOf(block)), 'base64'), { maxOutputLength: 2 * FILE_BYTES });
+    return String(bytes)
+      .split('\n')
+      .flatMap((line) => {
+        const track = (['seconds', 'events', 'traffic'] as const).find((name) => line.startsWith(name));
+        const text = line.slice(line.indexOf(' ') + 1);
+        const stamp = stampOf(text);
+        return track && stamp ? { track, stamp, text } : [];
+      });
+  } catch {
+    return [];
+  }
 }
 
 /** undefined: the line is damaged. */

@@ -3,10 +3,10 @@
  * kernel's counters.
  */
 import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
-import { type RunEnd, unpack } from '../../shared/contract/calls/recording.ts';
+import type { RunEnd } from '../../shared/contract/calls/recording.ts';
 import { type Stamp, stampNow } from './format.ts';
 import { oomKillsNow } from './host-figures.ts';
-import { eventsIn, readLines, samplesIn } from './read.ts';
+import { eventIn, RecordFiles, sampleIn } from './record-files.ts';
 
 /**
  * The kernel counts its kills for the whole host. After this long, a new one says little about this node.
@@ -21,16 +21,14 @@ export async function readLastRun(
   dataDir: string,
   { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
 ): Promise<RunEnd | null> {
-  const newest = { fromUnixMs: Number.POSITIVE_INFINITY, now };
-  const seconds = (await readLines(dataDir, 'seconds', newest)).slice(-LAST_LINES);
-  const eventLines = (await readLines(dataDir, 'events', newest)).slice(-LAST_LINES);
+  const files = new RecordFiles(dataDir, { now });
+  const seconds = (await files.newest('seconds')).slice(-LAST_LINES);
+  const eventLines = (await files.newest('events')).slice(-LAST_LINES);
   const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);
   if (last === undefined) return null;
   const agoMs = Math.max(0, now.unixMs - last.atUnixMs);
-  const run = eventsIn(eventLines).findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
-  const sample = samplesIn(seconds)
-    .map((packed) => unpack(...packed))
-    .at(-1);
+  const run = eventLines.flatMap((line) => eventIn(line) ?? []).findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
+  const sample = seconds.flatMap((line) => sampleIn(line) ?? [])    .at(-1);
   const isOtherBoot = last.stamp.bootId !== now.bootId;
   if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
     return {

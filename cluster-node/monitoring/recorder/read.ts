@@ -1,134 +1,109 @@
-/** Reads a flight record from its files. The node need not be running. */
-import { readFile, stat } from 'node:fs/promises';
-import {
-  packedSchema,
-  type RecordedEvent,
-  type RecordingPage,
-  type RecordingRequest,
-  recordedEventFields,
-} from '../../shared/contract/calls/recording.ts';
-import { type Traffic, trafficSchema } from '../../shared/contract/clients/traffic.ts';
-import { dater } from './dating.ts';
-import {
-  contentOf,
-  FILE_BYTES,
-  fileNumbers,
-  filePath,
-  recorderFolder,
-  type Stamp,
-  stampNow,
-  stampOf,
-  type Track,
-  unlessMissing,
-} from './format.ts';
+/** Reads one page of a flight record. It opens only the files that the page needs. */
+import type { RecordedEvent, RecordingPage, RecordingRequest } from '../../shared/contract/calls/recording.ts';
+import { LISTED_ROWS, mergeTraffic, type Traffic } from '../../shared/contract/clients/traffic.ts';
+import { FINDING_AGAIN_MS } from '../../shared/contract/host/host-report.ts';
+import { STEP_MS } from './format.ts';
+import { linesWithSaved } from './merge-tracks.ts';
+import { type Item, readSamples, stepOf } from './read-samples.ts';
+import { eventIn, RecordFiles, type RecordOptions, trafficIn } from './record-files.ts';
 
-const eventSchema = recordedEventFields.omit({ atUnixMs: true });
-const listsSchema = trafficSchema.omit({ atUnixMs: true });
+type Page = Omit<RecordingPage, 'lastRun'>;
 
-export interface Line {
-  readonly track: Track;
-  readonly stamp: Stamp;
-  /** On the reader's clock. */
-  readonly atUnixMs: number;
-  readonly text: string;
-}
-
-interface ReadOptions {
-  /** A page ends after about this many characters. */
+interface ReadOptions extends RecordOptions {
+  /** Approximate limit for the samples of a page, in characters. Events and traffic may each add a third of it. */
   readonly pageLength?: number;
-  readonly now?: Stamp;
 }
 
-/**
- * Returns one-second samples as far back as they exist, and ten-second samples before that. Throws the system's error.
- */
+/** Throws the system's error. */
 export async function readRecording(
   dataDir: string,
-  { fromUnixMs, toUnixMs, withTraffic }: RecordingRequest,
-  { pageLength = Number.POSITIVE_INFINITY, now = stampNow() }: ReadOptions = {},
-): Promise<Omit<RecordingPage, 'lastRun'>> {
-  const read = (track: Track) => readLines(dataDir, track, { fromUnixMs, now });
-  const seconds = await read('seconds');
-  const firstSecond = seconds[0]?.atUnixMs ?? Number.POSITIVE_INFINITY;
-  const tens = firstSecond > fromUnixMs ? (await read('tens')).filter(({ atUnixMs }) => atUnixMs < firstSecond) : [];
-  const samples = [...tens, ...seconds];
-  const events = await read('events');
-  const traffic = withTraffic ? await read('traffic') : [];
-  // A pause shows in the sample after it, and the end of a run in the start of the next. Both may come long after the
-  // requested range.
-  const after = [samples, traffic, events.filter(({ text: json }) => json.includes('"kind":"runBegan"'))].flatMap(
-    (lines) => lines.find(({ atUnixMs }) => atUnixMs > toUnixMs) ?? [],
-  );
-  const within = [...samples, ...events, ...traffic].filter(
-    ({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs,
-  );
-  within.sort((a, b) => a.atUnixMs - b.atUnixMs);
-  const end = endOfPage(within, pageLength);
-  const lines = end === -1 ? [...within, ...after] : within.slice(0, end);
+  request: RecordingRequest,
+  { pageLength = Infinity, ...options }: ReadOptions = {},
+): Promise<Page> {
+  const files = new RecordFiles(dataDir, options);
+  /** Its end moves back when a list fills the page. */
+  const page = { ...request };
+  const take = async <T>(items: AsyncIterable<Item<T>>, maxLength: number) => {
+    const taken: Item<T>[] = [];
+    let length = 0;
+    for await (const item of items) {
+      const lastUnixMs = taken.at(-1)?.atUnixMs ?? Infinity;
+      length += item.length;
+      // Lines of one moment stay together, because the next page is requested by its time.
+      if (length > maxLength && item.atUnixMs > lastUnixMs && item.atUnixMs <= page.toUnixMs) {
+        page.toUnixMs = lastUnixMs;
+        break;
+      }
+      taken.push(item);
+    }
+    return taken;
+  };
+  const events = await take(readEvents(files, page), pageLength / 3);
+  let samples = await take(readSamples(files, page), pageLength);
+  const samplesUpTo = page.toUnixMs;
+  const traffic = request.withTraffic ? await take(readTraffic(files, page, samples), pageLength / 3) : [];
+  // A combined sample must not reach across the end of the page.
+  if (page.toUnixMs < samplesUpTo && page.stepMs) samples = await take(readSamples(files, page), Infinity);
+  const isLast = page.toUnixMs === request.toUnixMs;
+  const valuesOf = <T>(items: readonly Item<T>[]) =>
+    items.filter(({ atUnixMs }) => isLast || atUnixMs <= page.toUnixMs).map(({ value }) => value);
   return {
-    samples: samplesIn(lines),
-    events: eventsIn(lines),
-    ...(withTraffic && { traffic: trafficIn(lines) }),
-    nextUnixMs: within[end]?.atUnixMs ?? null,
+    samples: valuesOf(samples),
+    events: [...(request.withFindings ? await findingsBefore(files, request.fromUnixMs) : []), ...valuesOf(events)],
+    ...(request.withTraffic && { traffic: valuesOf(traffic) }),
+    nextUnixMs: isLast ? null : page.toUnixMs + 1,
   };
 }
 
-/** Lines of one moment stay together, because the next page is asked for by its time. −1: all lines fit. */
-function endOfPage(lines: readonly Line[], pageLength: number): number {
-  let length = 0;
-  return lines.findIndex(({ text, atUnixMs }, at) => {
-    length += text.length;
-    return length > pageLength && atUnixMs > (lines[at - 1]?.atUnixMs ?? atUnixMs);
-  });
-}
-
-/** In the order of writing. Reads files from the newest back, until one begins before `fromUnixMs`. */
-export async function readLines(
-  dataDir: string,
-  track: Track,
-  { fromUnixMs, now }: { readonly fromUnixMs: number; readonly now: Stamp },
-): Promise<Line[]> {
-  const folder = recorderFolder(dataDir);
-  const seen = new Set<string>();
-  const timeOf = dater(now);
-  let lines: Line[] = [];
-  for (const number of (await fileNumbers(folder, track)).reverse()) {
-    const older = (await textOf(filePath(folder, track, number))).split('\n').flatMap((text) => {
-      const stamp = seen.has(text) ? null : stampOf(text);
-      seen.add(text);
-      return stamp === null ? [] : { track, stamp, text };
-    });
-    const dated = older.reverse().map((line) => ({ ...line, atUnixMs: timeOf(line.stamp) }));
-    lines = [...dated.reverse(), ...lines];
-    if (lines[0] !== undefined && lines[0].atUnixMs < fromUnixMs) break;
+/** Ends with the first start after the period, which says how the previous run ended. */
+async function* readEvents(files: RecordFiles, { fromUnixMs, toUnixMs }: RecordingRequest) {
+  for await (const line of linesWithSaved(files, 'events', { fromUnixMs, toUnixMs })) {
+    const { atUnixMs, text: json } = line;
+    const value = atUnixMs <= toUnixMs || json.includes('"kind":"runBegan"') ? eventIn(line) : undefined;
+    if (value === undefined) continue;
+    yield { atUnixMs, length: json.length, value };
+    if (atUnixMs > toUnixMs) return;
   }
-  return lines;
 }
 
-/** Empty if the node has just deleted the file, or if it is larger than any that a node writes. */
-async function textOf(path: string): Promise<string> {
-  const found = await stat(path).catch(unlessMissing);
-  if (found === null || found.size > 2 * FILE_BYTES) return '';
-  return (await readFile(path, 'utf8').catch(unlessMissing)) ?? '';
+/** The last event of each finding on the host that was still present at that time. */
+async function findingsBefore(files: RecordFiles, toUnixMs: number): Promise<RecordedEvent[]> {
+  const present = new Map<string, RecordedEvent>();
+  const fromUnixMs = toUnixMs - FINDING_AGAIN_MS.warn - STEP_MS.minutes;
+  for await (const line of linesWithSaved(files, 'events', { fromUnixMs, toUnixMs })) {
+    if (line.atUnixMs >= toUnixMs) break;
+    const event = eventIn(line);
+    if (event?.kind === 'runBegan') present.clear();
+    if (event?.finding === undefined) continue;
+    present.delete(event.finding.subject);
+    if (event.kind === 'hostFinding') present.set(event.finding.subject, event);
+  }
+  return [...present.values()];
 }
 
-export function samplesIn(lines: readonly Line[]): RecordingPage['samples'] {
-  return lines.flatMap(({ track, atUnixMs, text }): RecordingPage['samples'] => {
-    const packed = track === 'seconds' || track === 'tens' ? packedSchema.safeParse(contentOf(text)).data : undefined;
-    return packed === undefined ? [] : [[atUnixMs, packed]];
-  });
-}
-
-export function eventsIn(lines: readonly Line[]): RecordedEvent[] {
-  return lines.flatMap(({ track, atUnixMs, text }) => {
-    const event = track === 'events' ? eventSchema.safeParse(contentOf(text)).data : undefined;
-    return event === undefined ? [] : { atUnixMs, ...event };
-  });
-}
-
-function trafficIn(lines: readonly Line[]): Traffic[] {
-  return lines.flatMap(({ track, atUnixMs, text }) => {
-    const lists = track === 'traffic' ? listsSchema.safeParse(contentOf(text)).data : undefined;
-    return lists === undefined ? [] : { atUnixMs, ...lists };
-  });
+/** Ends with the first lists after the period. Lists are combined except in minutes that have one-second samples. */
+async function* readTraffic(
+  files: RecordFiles,
+  { fromUnixMs, toUnixMs, stepMs }: RecordingRequest,
+  samples: readonly Item<Page['samples'][number]>[],
+): AsyncGenerator<Item<Traffic>> {
+  const minuteOf = ({ atUnixMs }: { atUnixMs: number }) => Math.floor(atUnixMs / STEP_MS.minutes);
+  const detailed = new Set(samples.filter(({ value: [, [spanMs]] }) => spanMs < 2 * STEP_MS.seconds).map(minuteOf));
+  const itemOf = (parts: readonly Traffic[]) => {
+    const value = (parts.length === 1 && parts[0]) || mergeTraffic(parts, LISTED_ROWS);
+    return { atUnixMs: value.atUnixMs, length: JSON.stringify(value).length, value };
+  };
+  const parts: Traffic[] = [];
+  let lastStep = Number.NaN;
+  for await (const line of linesWithSaved(files, 'traffic', { fromUnixMs, toUnixMs })) {
+    const traffic = trafficIn(line);
+    if (traffic === undefined) continue;
+    const isAfter = line.atUnixMs > toUnixMs;
+    const step = stepMs === undefined || isAfter || detailed.has(minuteOf(line)) ? Number.NaN : stepOf(traffic, stepMs);
+    if (step !== lastStep && parts.length > 0) yield itemOf(parts.splice(0));
+    parts.push(traffic);
+    lastStep = step;
+    if (isAfter) break;
+  }
+  if (parts.length > 0) yield itemOf(parts);
 }

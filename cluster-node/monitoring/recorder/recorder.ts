@@ -12,15 +12,21 @@ import {
   type RecorderEventKind,
 } from '../../shared/contract/calls/recording.ts';
 import { mergeTraffic, RECORDED_ROWS, type Traffic } from '../../shared/contract/clients/traffic.ts';
-import { combine } from './combine.ts';
-import { lineOf, recorderFolder, type Stamp, stampNow, type Track } from './format.ts';
+import { AnomalyDetector, hasTransition } from './anomalies.ts';
+import { DetailKeeper } from './detail-keeper.ts';
+import { detailTracks, lineOf, recorderFolder, type Stamp, stampNow, type Track } from './format.ts';
 import { HostFigures, oomKillsNow } from './host-figures.ts';
 import { exitInWords, readLastRun } from './last-run.ts';
+import { RecordFiles, sampleIn } from './record-files.ts';
+import { Rollups } from './rollups.ts';
 import { TrackWriter } from './track-writer.ts';
+import { uncombinedSamples, unsavedMinutes } from './unfinished.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 
 /** Ten samples, with room for ticks that come early. */
-const TEN_MS = 9500;
+const SYNC_MS = 9500;
+/** Each write costs at least a page on the disk. After a crash, the unwritten minutes are rebuilt from the tens. */
+const MINUTES_PER_WRITE = 15;
 const MOST_TEXT_LENGTH = 1000;
 
 export type NewEvent = Omit<RecordedEvent, 'atUnixMs'> & { readonly kind: RecorderEventKind | NodeEvent['kind'] };
@@ -31,10 +37,15 @@ export class Recorder {
   readonly #logger: Logger;
   readonly #now: () => Stamp;
   readonly #tracks: Record<Track, TrackWriter>;
-  #ten: Measurement[] = [];
+  readonly #detector = new AnomalyDetector();
+  readonly #details = new DetailKeeper((track, block) => this.#tracks[track].add(block));
+  readonly #rollups = new Rollups((tier, stamp, sample) => {
+    this.#tracks[tier].add(lineOf(stamp, pack(sample)));
+    if (tier === 'minutes') this.#details.endMinute();
+  });
+  #unsyncedMs = 0;
   #writing: Promise<void> | null = null;
   #hasNews = false;
-  #isSyncDue = false;
   #isFailing = false;
 
   constructor({ dataDir, logger, now = stampNow }: { dataDir: string; logger: Logger; now?: () => Stamp }) {
@@ -47,7 +58,11 @@ export class Recorder {
       events: writer('events'),
       seconds: writer('seconds'),
       tens: writer('tens'),
+      minutes: writer('minutes'),
+      hours: writer('hours'),
       traffic: writer('traffic'),
+      failures: writer('failures'),
+      slowdowns: writer('slowdowns'),
     };
   }
 
@@ -55,20 +70,26 @@ export class Recorder {
   async begin(): Promise<void> {
     const oomKills = oomKillsNow();
     const lastRun = await readLastRun(this.#dataDir, { now: this.#now(), oomKills }).catch(() => null);
+    await this.#resume().catch((err: unknown) => this.#logger.warn({ err }, 'the flight record cannot be read'));
     const text = lastRun === null ? 'starts' : `starts again after it ${lastRun.text}`;
     this.event({ kind: 'runBegan', text, oomKills, ...(lastRun && { lastRun }) });
     await this.written();
   }
 
   event(event: NewEvent): void {
+    this.#detector.takeEvent(event);
     this.#add('events', { ...event, text: event.text.slice(0, MOST_TEXT_LENGTH) });
     this.#write();
   }
 
   sample(measured: Measurement): void {
-    this.#add('seconds', pack(measured));
-    this.#ten.push(measured);
-    if (this.#ten.reduce((total, { spanMs }) => total + spanMs, 0) >= TEN_MS) this.#endTen();
+    const stamp = this.#now();
+    const anomalies = this.#detector.takeSample(measured, stamp.unixMs);
+    const sample = { ...measured, transitions: Number(hasTransition(anomalies)) };
+    this.#add('seconds', pack(sample), stamp);
+    this.#details.note(anomalies);
+    this.#rollups.add('seconds', stamp, sample);
+    this.#unsyncedMs += sample.spanMs;
     this.#write();
   }
 
@@ -86,19 +107,31 @@ export class Recorder {
 
   /** For the `exit` event of the process. */
   end(exitCode: number, systemError?: SystemError): void {
-    if (this.#ten.length > 0) this.#endTen();
     this.#add('events', { kind: 'runEnded', text: exitInWords(exitCode), exitCode, systemError } satisfies NewEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();
   }
 
-  #endTen(): void {
-    this.#add('tens', pack(combine(this.#ten)));
-    this.#ten = [];
-    this.#isSyncDue = true;
+  /** Continues the coarse samples of the previous run, and saves the details of its last minutes. */
+  async #resume(): Promise<void> {
+    const files = new RecordFiles(this.#dataDir, { now: this.#now() });
+    // Earlier releases do not count transitions.
+    const detector = new AnomalyDetector();
+    for (const { tier, line } of await uncombinedSamples(files)) {
+      const sample = sampleIn(line);
+      if (sample === undefined) continue;
+      sample.transitions ??= Number(hasTransition(detector.takeSample(sample, line.atUnixMs)));
+      this.#rollups.add(tier, line.stamp, sample);
+    }
+    for (const minute of await unsavedMinutes(files)) {
+      for (const line of minute) this.#details.add(line);
+      this.#details.endBlock('failures');
+    }
   }
 
-  #add(track: Track, content: unknown): void {
-    this.#tracks[track].add(lineOf(this.#now(), content));
+  #add(track: 'seconds' | 'events' | 'traffic', content: unknown, stamp = this.#now()): void {
+    const line = lineOf(stamp, content);
+    this.#tracks[track].add(line);
+    this.#details.add({ track, stamp, text: line.slice(1) });
     this.#hasNews = true;
   }
 
@@ -109,14 +142,16 @@ export class Recorder {
   async #writeNews(): Promise<void> {
     try {
       while (this.#hasNews) {
-        const sync = this.#isSyncDue;
-        this.#hasNews = this.#isSyncDue = false;
+        const sync = this.#unsyncedMs >= SYNC_MS;
+        if (sync) this.#unsyncedMs = 0;
+        this.#hasNews = false;
         await this.host.lookAtDisk();
         await this.#tracks.events.write({ sync });
         await this.#tracks.seconds.write({ sync });
         // The one-second samples cover any ten-second samples that a power cut loses.
         await this.#tracks.tens.write({ sync: false });
         await this.#tracks.traffic.write({ sync: false });
+        await this.#writeLongTerm();
         this.#noteDropped();
       }
       this.#isFailing = false;
@@ -126,6 +161,13 @@ export class Recorder {
       this.#isFailing = true;
     }
     this.#writing = null;
+  }
+
+  async #writeLongTerm(): Promise<void> {
+    const { minutes, hours } = this.#tracks;
+    if (minutes.waitingLines >= MINUTES_PER_WRITE || hours.waitingLines > 0) await minutes.write({ sync: false });
+    for (const track of ['hours', ...detailTracks] as const)
+      if (this.#tracks[track].waitingLines > 0) await this.#tracks[track].write({ sync: false });
   }
 
   #noteDropped(): void {

@@ -95,6 +95,7 @@ export class RecorderSampler {
       undecidedSlots: core.undecidedSlots,
       isDiskFull: Number(isDiskFull),
       isMemoryShort: Number(isMemoryShort),
+      transitions: null,
       ...sizes,
       ...figures,
       ...counted,

@@ -3,13 +3,15 @@ import { appendFileSync } from 'node:fs';
 import { appendFile, rm, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { makeFolder, syncFolder } from '../../storage/files.ts';
-import { FILE_BYTES, fileNumbers, filePath, keptFiles, type Track } from './format.ts';
+import { outerStamps } from './file-cache.ts';
+import { FILE_BYTES, fileNumbers, filePath, isDetailTrack, keptFiles, type Track } from './format.ts';
 
 /** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
 const MOST_WAITING_BYTES = FILE_BYTES;
-/** With less free space than four segments of the log, a track shrinks to two files. */
+/** With less free space than four segments of the log, short-term tracks shrink to two files and the others stop growing. */
 const SCARCE_BYTES = 64 * 2 ** 20;
 const FILES_WHEN_SCARCE = 2;
+const DETAIL_KEPT_MS = 30 * 24 * 3_600_000;
 
 export class TrackWriter {
   /** Lines that were never written. The owner resets it. */
@@ -25,6 +27,10 @@ export class TrackWriter {
   constructor(folder: string, track: Track) {
     this.#folder = folder;
     this.#track = track;
+  }
+
+  get waitingLines(): number {
+    return this.#waiting.length;
   }
 
   add(line: string): void {
@@ -81,11 +87,35 @@ export class TrackWriter {
       if (size + wantedBytes <= FILE_BYTES) return { path: pathOf(newest), bytes: size };
     }
     const { bavail, bsize } = await statfs(this.#folder);
-    const kept = bavail * bsize < SCARCE_BYTES ? FILES_WHEN_SCARCE : keptFiles[this.#track];
-    for (const number of numbers.slice(0, 1 - kept)) await rm(pathOf(number), { force: true });
+    const isLongTerm = this.#track === 'minutes' || this.#track === 'hours' || isDetailTrack(this.#track);
+    const whenScarce = Math.max(FILES_WHEN_SCARCE, isLongTerm ? numbers.length : 0);
+    const kept = Math.min(keptFiles[this.#track], bavail * bsize < SCARCE_BYTES ? whenScarce : Infinity);
+    let paths = numbers.map(pathOf);
+    if (isDetailTrack(this.#track) && paths.length >= kept) paths = await leastValuableFirst(paths);
+    for (const old of paths.slice(0, 1 - kept)) await rm(old, { force: true });
     const path = pathOf((newest ?? 0) + 1);
     // Fails if something other than a file has this name. Opening a pipe would block for ever.
     await appendFile(path, '', { flag: 'ax', mode: 0o600 });
     return { path, bytes: 0 };
   }
+}
+
+/**
+ * Orders files of blocks for deletion: expired files first, then the files that cover the shortest time. So a problem
+ * that recurs for days displaces its own blocks, and not the blocks of earlier problems. The newest file stays last.
+ */
+async function leastValuableFirst(paths: readonly string[]): Promise<string[]> {
+  const files: { path: string; fromUnixMs: number; toUnixMs: number | undefined }[] = [];
+  for (const path of paths) {
+    const [first, last] = await outerStamps(path);
+    files.push({ path, fromUnixMs: first?.unixMs ?? 0, toUnixMs: last?.unixMs });
+  }
+  const nowUnixMs = files.at(-1)?.toUnixMs ?? files.at(-1)?.fromUnixMs ?? 0;
+  const older = files.slice(0, -1).map(({ path, fromUnixMs, toUnixMs }, at) => {
+    const endUnixMs = toUnixMs ?? files[at + 1]?.fromUnixMs ?? fromUnixMs;
+    // The quiet time before a file counts, because such a file holds the beginning of a problem.
+    const coveredMs = endUnixMs - (at === 0 ? 0 : (files[at - 1]?.toUnixMs ?? fromUnixMs));
+    return { path, value: nowUnixMs - endUnixMs > DETAIL_KEPT_MS ? 0 : Math.abs(coveredMs) };
+  });
+  return [...older.sort((a, b) => a.value - b.value).map(({ path }) => path), ...paths.slice(-1)];
 }

@@ -23,7 +23,7 @@ import type { NodeService } from './node-service.ts';
 import { sourceAddresses } from './packets/addresses.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
 import { endPause, pauseNode } from './pauses.ts';
-import { recordingPage } from './recording.ts';
+import { recordingPage, recordSurvey } from './recording.ts';
 import { removeNode } from './remove-node.ts';
 import { serviceOf, stateOfFound } from './service.ts';
 
@@ -111,6 +111,8 @@ function agentActions(place: HostPlace): Actions {
       const folder = await openFolder(place, nodeId);
       return { lines: await fromLog(folder, serviceOf(folder).tailLog(lines)) };
     },
+    recordSurvey: async ({ nodeId, ...period }) =>
+      onDisk(recordSurvey(await openFolder(place, nodeId), period), `searching the flight record of ${nodeId}`),
     recording: async ({ nodeId, ...request }) =>
       onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
     logPage: async ({ nodeId, ...request }) => {

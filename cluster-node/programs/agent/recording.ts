@@ -1,17 +1,21 @@
 /** A page of a node's flight record. It comes from the files, so the node need not run. */
 import { uptime } from 'node:os';
 import { MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
-import type { RecordingPage, RecordingRequest, RunEnd } from '../../shared/contract/calls/recording.ts';
+import type { RecordedPeriod, RecordingPage, RecordingRequest, RecordSurvey, RunEnd } from '../../shared/contract/calls/recording.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
 import { readDiskExits } from '../../monitoring/recorder/disk-exits.ts';
+import { FileCache } from '../../monitoring/recorder/file-cache.ts';
+import { recorderFolder } from '../../monitoring/recorder/format.ts';
 import { readLastRun } from '../../monitoring/recorder/last-run.ts';
 import { readRecording } from '../../monitoring/recorder/read.ts';
+import { RecordFiles } from '../../monitoring/recorder/record-files.ts';
+import { surveyRecord } from '../../monitoring/recorder/survey.ts';
 import { KeyedQueue, within } from '../../server/process/bounded.ts';
 import { type Exit, exitsIn, withExits } from './logged-exits.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { serviceOf } from './service.ts';
 
-/** A character takes at most three bytes. */
+/** A character of a sample takes one byte, and any other character at most three. */
 const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
 /** The log is searched for this many ends of a page, the newest ones. */
 const SEARCHED_ENDS = 4;
@@ -21,21 +25,45 @@ const SEARCH_MS = 2000;
 /** A node that was back this soon after a stop had no start that failed. */
 const PLAIN_RESTART_MS = 2000;
 
+const RECENT_MS = 3_600_000;
+
 /** One read of a node at a time, so that a disk that hangs holds one thread of the pool and not all. */
 const reads = new KeyedQueue();
+
+/** A record's cache is released after this long without a request. */
+const CACHE_MS = 30_000;
+const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
+
+function cacheOf({ dataDir }: NodeFolder): FileCache {
+  const entry = caches.get(dataDir) ?? {
+    cache: new FileCache(recorderFolder(dataDir)),
+    expiry: setTimeout(() => caches.delete(dataDir), CACHE_MS).unref(),
+  };
+  caches.set(dataDir, entry);
+  entry.expiry.refresh();
+  return entry.cache;
+}
+
+export function recordSurvey(folder: NodeFolder, period: RecordedPeriod): Promise<RecordSurvey> {
+  return reads.run(folder.nodeId, async () => {
+    const files = new RecordFiles(folder.dataDir, { cache: cacheOf(folder) });
+    const survey = await surveyRecord(files, period);
+    const { state, pid } = await serviceOf(folder).state();
+    const endUnixMs = await files.endOf('seconds');
+    // A node without a process is known to have been down since its last sample.
+    if (state !== 'unknown' && pid === null && endUnixMs > 0)
+      survey.recorded.push({ fromUnixMs: endUnixMs, toUnixMs: Date.now() });
+    return survey;
+  });
+}
 
 export function recordingPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
   return reads.run(folder.nodeId, () => readPage(folder, request));
 }
 
 async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
-  const page = await readRecording(folder.dataDir, request, { pageLength: PAGE_LENGTH });
+  const page = await readRecording(folder.dataDir, request, { pageLength: PAGE_LENGTH, cache: cacheOf(folder) });
   if (page.nextUnixMs !== null) return { ...page, lastRun: null };
-  const { state, pid, exitReason, systemError } = await serviceOf(folder).state();
-  const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
-  // A process that is younger than the last line is a new run that has not recorded its start yet.
-  const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
-  const nowUnixMs = Date.now();
   const searched = new Set(page.events.filter((event) => event.lastRun).slice(-SEARCHED_ENDS));
   const [events, ended] = await Promise.all([
     Promise.all(
@@ -45,14 +73,23 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
           : event,
       ),
     ),
-    hasEnded
-      ? withLog(folder, lastRun, {
-          atUnixMs: nowUnixMs,
-          known: exitReason ? [{ exitReason, systemError, atUnixMs: nowUnixMs }] : [],
-        })
-      : null,
+    // The end of the newest run says nothing about an old period that is followed by further samples.
+    page.samples.some(([atUnixMs]) => atUnixMs > request.toUnixMs) && Date.now() - request.toUnixMs > RECENT_MS
+      ? null
+      : endOfNewestRun(folder),
   ]);
   return { ...page, events, lastRun: ended };
+}
+
+/** null: its process is still there, or the record does not say. */
+async function endOfNewestRun(folder: NodeFolder): Promise<RunEnd | null> {
+  const { state, pid, exitReason, systemError } = await serviceOf(folder).state();
+  const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
+  // A process that is younger than the last line is a new run that has not recorded its start yet.
+  const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
+  if (!hasEnded) return null;
+  const atUnixMs = Date.now();
+  return withLog(folder, lastRun, { atUnixMs, known: exitReason ? [{ exitReason, systemError, atUnixMs }] : [] });
 }
 
 /** `known`: exits that the service manager tells of. */

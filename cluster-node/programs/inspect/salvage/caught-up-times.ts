@@ -1,8 +1,7 @@
 /** Reads from a flight record when its node had every acknowledged write (runtime/clients/caught-up.ts). */
-import { unpack } from '../../../shared/contract/calls/recording.ts';
 import type { DiskSurvey } from '../../../shared/contract/cluster/salvage.ts';
 import { stampNow } from '../../../monitoring/recorder/format.ts';
-import { type Line, readLines, samplesIn } from '../../../monitoring/recorder/read.ts';
+import { type Line, RecordFiles, sampleIn } from '../../../monitoring/recorder/record-files.ts';
 
 type Times = DiskSurvey['caughtUp'];
 
@@ -13,7 +12,7 @@ const TIMES_AT_MOST = 600;
 export async function caughtUpTimes(dataDir: string, generation: number, now = stampNow()): Promise<Times> {
   const tracks = ['seconds', 'tens'] as const;
   const lines = await Promise.all(
-    tracks.map((track) => readLines(dataDir, track, { fromUnixMs: 0, now }).catch(() => [])),
+    tracks.map((track) => Array.fromAsync(new RecordFiles(dataDir, { now }).lines(track, 0)).catch(() => [])),
   );
   return lines.flatMap((track) => newestIn(track, generation)).sort((a, b) => b.atUnixMs - a.atUnixMs);
 }
@@ -21,7 +20,7 @@ export async function caughtUpTimes(dataDir: string, generation: number, now = s
 function newestIn(lines: readonly Line[], generation: number): Times {
   const found: Times = [];
   for (const line of lines.toReversed()) {
-    const [sample] = samplesIn([line]).map((packed) => unpack(...packed));
+    const sample = sampleIn(line);
     if (sample?.generation !== generation || sample.caughtUpAtUnixMs === null) continue;
     const { caughtUpAtUnixMs, decidedUpTo } = sample;
     if (decidedUpTo === null || decidedUpTo === found.at(-1)?.decidedUpTo) continue;

@@ -8,7 +8,7 @@ import { activeFaultSchema, faultLeaseSchema } from '../faults/fault.ts';
 import { packetAimSchema } from '../faults/fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
 import { hostAddressSchema } from '../cluster/node-config.ts';
-import { neighbourSchema, recordingPageSchema, recordingRequestSchema } from './recording.ts';
+import { neighbourSchema, recordedPeriodSchema, recordingPageSchema, recordingRequestSchema, recordSurveySchema } from './recording.ts';
 import { sampleSchema, serviceStateSchema } from './sample.ts';
 
 export const AGENT_PROTOCOL_VERSION = 1;
@@ -89,6 +89,8 @@ export const agentCalls = {
    * range.
    */
   recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
+  /** Which parts of the node's flight record may hold an incident. */
+  recordSurvey: { params: recordedPeriodSchema.extend({ nodeId }), result: recordSurveySchema },
   /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers once the fault is in effect. */
   injectFault: {
     params: z.object({ nodeId, lease: faultLeaseSchema, aim: packetAimSchema.optional() }),

@@ -117,6 +117,8 @@ export const nodeFigures = {
   keys: 'max',
   leases: 'max',
   limitedCalls: 'sum',
+  /** Seconds in which something unusual began or ended (recorder/anomalies.ts). The recorder sets this figure. */
+  transitions: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */
@@ -145,7 +147,7 @@ export function mapFigures<Name extends string, Value>(
   return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
 }
 
-/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, or longer if the process was stalled. */
+/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, a minute or an hour, or longer if the process was stalled. */
 export const recordedSampleSchema = z.object({
   atUnixMs: z.number(),
   spanMs: z.number(),
@@ -154,6 +156,14 @@ export const recordedSampleSchema = z.object({
 });
 export type RecordedSample = z.infer<typeof recordedSampleSchema>;
 export type Measurement = Omit<RecordedSample, 'atUnixMs'>;
+
+/** Whether the sample combines several seconds, so that times and counts derived from it are approximate. */
+export function isCoarse({ spanMs, longestPauseMs }: Pick<Measurement, 'spanMs' | 'longestPauseMs'>): boolean {
+  return spanMs - (longestPauseMs ?? 0) > 5000;
+}
+
+/** A node keeps the one-second samples of commits that are slow by these thresholds. */
+export const RECORDED_SLOW_COMMITS = { slowFactor: 4, slowFloorMs: 25 } as const;
 
 /** null: the node is of an earlier release. */
 export function callsIn(sample: Measurement): CallCounts | null {
@@ -167,28 +177,39 @@ export function handshakesIn(sample: Measurement): HandshakeCounts | null {
   return Object.fromEntries(refusalNames.map((name) => [name, sample[`${name}Handshakes`] ?? 0]));
 }
 
-const valuesSchema = z.array(z.number().nullable());
+/** Checked in one loop, because a page has tens of thousands of values. */
+const valuesSchema = z.custom<(number | null)[]>(
+  (values) => Array.isArray(values) && values.every((value) => value === null || Number.isFinite(value)),
+);
 /** A measurement without its names: the span, the node's figures, and each peer's member slot and figures. */
 export const packedSchema = z.tuple([z.number(), valuesSchema, z.array(z.tuple([z.number(), valuesSchema]))]);
 export type Packed = z.infer<typeof packedSchema>;
+
+const [nodeNames, peerNames] = [namesOf(nodeFigures), namesOf(peerFigures)];
 
 export function pack(measured: Measurement): Packed {
   const short = (value: number | null) =>
     value === null || Number.isInteger(value) ? value : Math.round(value * 1000) / 1000;
   return [
     Math.round(measured.spanMs),
-    namesOf(nodeFigures).map((name) => short(measured[name])),
-    measured.peers.map((peer) => [peer.memberSlot, namesOf(peerFigures).map((name) => short(peer[name]))]),
+    nodeNames.map((name) => short(measured[name])),
+    measured.peers.map((peer) => [peer.memberSlot, peerNames.map((name) => short(peer[name]))]),
   ];
 }
 
+/** Copies of one object share its layout, which takes far less time and memory than adding each figure. */
+const blankSample = { atUnixMs: 0, spanMs: 0, ...mapFigures(nodeFigures, () => null), peers: [] };
+const blankPeer = { memberSlot: 0, ...mapFigures(peerFigures, () => null) };
+
 export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): RecordedSample {
-  return {
-    atUnixMs,
-    spanMs,
-    ...mapFigures(nodeFigures, (_, at) => values[at] ?? null),
-    peers: peers.map(([memberSlot, own]) => ({ memberSlot, ...mapFigures(peerFigures, (_, at) => own[at] ?? null) })),
-  };
+  const sample: RecordedSample = { ...blankSample, atUnixMs, spanMs };
+  for (const [at, name] of nodeNames.entries()) sample[name] = values[at] ?? null;
+  sample.peers = peers.map(([memberSlot, own]) => {
+    const peer: RecordedSample['peers'][number] = { ...blankPeer, memberSlot };
+    for (const [at, name] of peerNames.entries()) peer[name] = own[at] ?? null;
+    return peer;
+  });
+  return sample;
 }
 
 /** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
@@ -304,10 +325,32 @@ export const recordedEventFields = z.object({
 export const recordedEventSchema = recordedEventFields.overwrite(withEventFacts);
 export type RecordedEvent = z.infer<typeof recordedEventSchema>;
 
-export const recordingRequestSchema = z.object({
-  fromUnixMs: z.number(),
-  toUnixMs: z.number(),
+export const recordedPeriodSchema = z.object({ fromUnixMs: z.number(), toUnixMs: z.number() });
+export type RecordedPeriod = z.infer<typeof recordedPeriodSchema>;
+
+export const MAX_SURVEY_PERIODS = 4000;
+const periodsSchema = z.array(recordedPeriodSchema);
+
+/** An overview of a record. Each list is oldest first, on the host's present clock, and may exceed the requested period. */
+export const recordSurveySchema = z.object({
+  /** The record has samples, or knows that the node was down. */
+  recorded: periodsSchema,
+  /** Something unusual began or ended. */
+  transitions: periodsSchema,
+  /** There were transitions, but only samples of minutes or hours are left. */
+  summarized: periodsSchema,
+});
+export type RecordSurvey = z.infer<typeof recordSurveySchema>;
+
+/** Agents of 0.4.0 and earlier know only `withTraffic`. */
+export const recordingRequestSchema = recordedPeriodSchema.extend({
   withTraffic: z.boolean().optional(),
+  /** Adds the findings on the host that were already present when the period began. */
+  withFindings: z.boolean().optional(),
+  /** Combines samples and traffic into steps of this length. Without it, the page has the finest samples that exist. */
+  stepMs: z.number().min(1000).max(3_600_000).optional(),
+  /** With `stepMs`: does not combine the samples around transitions. */
+  withDetail: z.boolean().optional(),
 });
 export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
 

@@ -1,0 +1,94 @@
+/** Finds the parts of a record that may hold an incident. It reads finer tiers only where a coarse sample has transitions. */
+import {
+  MAX_SURVEY_PERIODS,
+  type RecordedPeriod,
+  type RecordSurvey,
+} from '../../shared/contract/calls/recording.ts';
+import { AnomalyDetector, hasTransition } from './anomalies.ts';
+import { STEP_MS } from './format.ts';
+import { linesWithSaved, sampleLines } from './merge-tracks.ts';
+import { eventIn, type RecordFiles, sampleIn } from './record-files.ts';
+
+/** A longer time between two samples is a gap in the record. */
+const GAP_MS = 15_000;
+
+/** Throws the system's error. */
+export async function surveyRecord(files: RecordFiles, period: RecordedPeriod): Promise<RecordSurvey> {
+  const found: RecordSurvey = { recorded: [], transitions: [], summarized: [] };
+  await surveySamples(files, period, found);
+  for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(moment(fromUnixMs), moment(toUnixMs));
+  await surveyEvents(files, period, found);
+  return {
+    // Joining these across gaps would claim more than the record holds, so the oldest are left out instead.
+    recorded: joined(found.recorded, GAP_MS).slice(-MAX_SURVEY_PERIODS),
+    transitions: limited(found.transitions),
+    summarized: limited(found.summarized),
+  };
+}
+
+async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: RecordSurvey): Promise<void> {
+  // Earlier releases do not count transitions.
+  const detector = new AnomalyDetector();
+  for await (const { line, source, beganUnixMs } of sampleLines(files, ['hours', 'minutes', 'tens', 'seconds'], period)) {
+    if (beganUnixMs > period.toUnixMs) return;
+    const sample = sampleIn(line);
+    if (sample === undefined) continue;
+    const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
+    append(found.recorded, within);
+    let transitions = sample.transitions ?? Number(hasTransition(detector.takeSample(sample, line.atUnixMs)));
+    if (transitions === 0) continue;
+    if (source === 'tens' || source === 'seconds') {
+      appendEnds(found.transitions, within);
+      continue;
+    }
+    const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
+    // The first coarse sample of a record may have begun earlier than its span says.
+    const fromUnixMs = Math.min(beganUnixMs, line.atUnixMs - STEP_MS[source === 'hours' ? source : 'minutes']) - GAP_MS;
+    for await (const fine of sampleLines(files, sources, { fromUnixMs, within: { ...within, fromUnixMs } })) {
+      const count = sampleIn(fine.line)?.transitions ?? 1;
+      if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
+      transitions -= count;
+    }
+    if (transitions > 0) append(found.summarized, within);
+  }
+}
+
+async function surveyEvents(files: RecordFiles, period: RecordedPeriod, found: RecordSurvey): Promise<void> {
+  const detector = new AnomalyDetector();
+  for await (const line of linesWithSaved(files, 'events', period)) {
+    const event = eventIn(line);
+    if (event === undefined) continue;
+    const { atUnixMs, lastRun } = event;
+    if (atUnixMs <= period.toUnixMs && detector.takeEvent(event)) found.transitions.push(moment(atUnixMs));
+    if (lastRun === undefined) continue;
+    found.transitions.push(moment(atUnixMs - lastRun.agoMs));
+    found.recorded.push({ fromUnixMs: atUnixMs - lastRun.agoMs, toUnixMs: atUnixMs });
+    if (atUnixMs > period.toUnixMs) return;
+  }
+}
+
+const moment = (atUnixMs: number) => ({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs });
+
+/** The sample of a frozen process may span days, in which nothing changed. */
+function appendEnds(sorted: RecordedPeriod[], { fromUnixMs, toUnixMs }: RecordedPeriod): void {
+  append(sorted, moment(fromUnixMs));
+  append(sorted, moment(toUnixMs));
+}
+
+function append(sorted: RecordedPeriod[], period: RecordedPeriod, gapMs = GAP_MS): void {
+  const last = sorted.at(-1);
+  if (last === undefined || period.fromUnixMs > last.toUnixMs + gapMs) sorted.push({ ...period });
+  else last.toUnixMs = Math.max(last.toUnixMs, period.toUnixMs);
+}
+
+function joined(periods: readonly RecordedPeriod[], gapMs: number): RecordedPeriod[] {
+  const result: RecordedPeriod[] = [];
+  for (const period of periods.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs)) append(result, period, gapMs);
+  return result;
+}
+
+/** Joins the closest periods until they fit into an answer. */
+function limited(periods: readonly RecordedPeriod[], gapMs = GAP_MS): RecordedPeriod[] {
+  const result = joined(periods, gapMs);
+  return result.length <= MAX_SURVEY_PERIODS ? result : limited(result, 2 * gapMs);
+}
