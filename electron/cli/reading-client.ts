@@ -17,7 +17,7 @@ export type ReadingClient = Only<'audit', 'list'> &
   Only<'fleet', 'get' | 'changes'> &
   Only<'health', 'list' | 'get' | 'busiest'> &
   Only<'history', 'catalogue' | 'query' | 'export' | 'status'> &
-  Only<'incidents', 'list' | 'thresholds'> &
+  Only<'incidents', 'list' | 'unsearched' | 'thresholds'> &
   Only<'probes', 'settle'> &
   // A rehearsal is recorded only for a known cluster, and an empty state directory has none.
   Only<'restores', 'rehearse' | 'lastRehearsals'>;

@@ -31,8 +31,15 @@ const symptomSchema = z.object({
   endedAtUnixMs: momentSchema.nullable(),
   /** false: nobody saw it end, so it lasted at least until `endedAtUnixMs`. */
   isEndKnown: z.boolean(),
+  /** Its times come from coarse samples. */
+  isApproximate: z.boolean().optional(),
 });
 export type Symptom = z.infer<typeof symptomSchema>;
+
+/** What precedes the duration of a symptom that has ended, including a space. */
+export function durationQualifier({ isEndKnown, isApproximate }: Symptom): string {
+  return `${isEndKnown ? '' : 'at least '}${isApproximate ? 'about ' : ''}`;
+}
 
 export const MOST_SYMPTOMS = 100;
 
@@ -48,6 +55,17 @@ export const incidentSchema = symptomSchema.extend({
   told: z.enum(['nothing', 'beginning', 'end']),
 });
 export type Incident = z.infer<typeof incidentSchema>;
+
+/** A period that this console did not observe and could not search completely, so incidents may be missing. */
+export const unsearchedSchema = z.object({
+  clusterId: clusterIdSchema,
+  fromUnixMs: momentSchema,
+  toUnixMs: momentSchema,
+  /** `pending` and `unreadable` periods are searched later. `summarized`: only samples of minutes or hours are left. */
+  reason: z.enum(['pending', 'unreadable', 'noRecord', 'summarized']),
+  text: z.string(),
+});
+export type Unsearched = z.infer<typeof unsearchedSchema>;
 
 export const thresholdsSchema = z.object({
   /** An incident opens after a problem has lasted this long, and closes after it has been gone this long. */
@@ -146,6 +164,8 @@ export function concerns(incident: Incident, clusterId: string, members: readonl
 export const incidentCalls = {
   /** Newest first. Before answering, searches the nodes' recordings for periods that the engine did not observe. */
   list: call.output(z.array(incidentSchema)),
+  /** Newest first for each cluster. */
+  unsearched: call.output(z.array(unsearchedSchema)),
   /** The known incidents, now and after each change. Read it with `wholes`. */
   changes: call.output(eventIterator(changeSchema)),
   markRead: call.input(z.object({ upToIncidentId: z.number().int() })).output(z.void()),

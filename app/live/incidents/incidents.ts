@@ -2,7 +2,7 @@
 
 import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
-import { hasCause, type Incident, periodAround, type Symptom } from '../../../electron/contract/incidents.ts';
+import { durationQualifier, hasCause, type Incident, periodAround, type Symptom } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection, engine } from '../../state/connection.ts';
@@ -47,9 +47,10 @@ export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
 }
 
 /** "for 3 min", "ended after 12 s". */
-export function durationOf({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom, nowUnixMs: number): string {
+export function durationOf(symptom: Symptom, nowUnixMs: number): string {
+  const { beganAtUnixMs, endedAtUnixMs } = symptom;
   const period = formatDuration(Math.max(1000, roughly((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs)));
-  return endedAtUnixMs === null ? `for ${period}` : `ended after ${isEndKnown ? '' : 'at least '}${period}`;
+  return endedAtUnixMs === null ? `for ${period}` : `ended after ${durationQualifier(symptom)}${period}`;
 }
 
 /** Keeps `incidents` current. Called once. */

@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
-import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
+import { durationQualifier, hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { reportIn } from '../../../electron/contract/post-mortem.ts';
 import { distanceMs, explanationIn } from '../../live/bundle.ts';
@@ -57,7 +57,7 @@ export function IncidentTable(props: TableProps) {
 
 function Row(props: TableProps & { incident: Incident }) {
   const { incident, incidents, bundle } = props;
-  const { isEndKnown, level, title } = incident;
+  const { level, title } = incident;
   const { ref, isNear } = useIsNear<HTMLTableRowElement>();
   const { effect, cause, felt } = useSummary(props, isNear);
   // An incident opens a moment after its first sign. The nodes' records know the exact times.
@@ -86,7 +86,7 @@ function Row(props: TableProps & { incident: Incident }) {
         {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)}
       </td>
       <td className={cn(isOpen && 'font-semibold')}>
-        {isOpen ? `open for ${length}` : isEndKnown ? length : `at least ${length}`}
+        {isOpen ? `open for ${length}` : `${durationQualifier(incident)}${length}`}
       </td>
       <th scope="row" className="font-medium [overflow-wrap:anywhere]">
         <a href={href} className="text-accent after:absolute after:inset-0">

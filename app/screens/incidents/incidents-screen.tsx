@@ -26,6 +26,7 @@ import { IncidentTable } from './incident-table.tsx';
 import { Listings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
 import { PostMortem } from './post-mortem.tsx';
+import { UnsearchedPeriods } from './unsearched-periods.tsx';
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
@@ -97,7 +98,9 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
 function Table({ clusterId }: { clusterId: string }) {
   const { nodes = [] } = useCluster(clusterId) ?? {};
   return (
-    <IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} />
+    <>
+<UnsearchedPeriods clusterId={clusterId} />
+<IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} /></>
   );
 }
 

@@ -39,7 +39,7 @@ export async function readRecording(
     return taken;
   };
   const events = await take(readEvents(files, page), pageLength / 3);
-  let samples = await take(readSamples(files, page), pageLength);
+  let samples = request.withoutSamples ? [] : await take(readSamples(files, page), pageLength);
   const samplesUpTo = page.toUnixMs;
   const traffic = request.withTraffic ? await take(readTraffic(files, page, samples), pageLength / 3) : [];
   // A combined sample must not reach across the end of the page.

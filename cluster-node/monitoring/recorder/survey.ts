@@ -11,26 +11,34 @@ import { eventIn, type RecordFiles, sampleIn } from './record-files.ts';
 
 /** A longer time between two samples is a gap in the record. */
 const GAP_MS = 15_000;
+/** Keeps the time of one request short. */
+const SAMPLES_PER_PAGE = 20_000;
 
 /** Throws the system's error. */
 export async function surveyRecord(files: RecordFiles, period: RecordedPeriod): Promise<RecordSurvey> {
-  const found: RecordSurvey = { recorded: [], transitions: [], summarized: [] };
+  const found: RecordSurvey = { recorded: [], transitions: [], summarized: [], nextUnixMs: null };
   await surveySamples(files, period, found);
   for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(moment(fromUnixMs), moment(toUnixMs));
-  await surveyEvents(files, period, found);
+  await surveyEvents(files, { ...period, toUnixMs: found.nextUnixMs ?? period.toUnixMs }, found);
   return {
     // Joining these across gaps would claim more than the record holds, so the oldest are left out instead.
     recorded: joined(found.recorded, GAP_MS).slice(-MAX_SURVEY_PERIODS),
     transitions: limited(found.transitions),
     summarized: limited(found.summarized),
+    nextUnixMs: found.nextUnixMs,
   };
 }
 
 async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: RecordSurvey): Promise<void> {
   // Earlier releases do not count transitions.
   const detector = new AnomalyDetector();
+  let samplesRead = 0;
   for await (const { line, source, beganUnixMs } of sampleLines(files, ['hours', 'minutes', 'tens', 'seconds'], period)) {
     if (beganUnixMs > period.toUnixMs) return;
+    if (++samplesRead > SAMPLES_PER_PAGE) {
+      found.nextUnixMs = line.atUnixMs;
+      return;
+    }
     const sample = sampleIn(line);
     if (sample === undefined) continue;
     const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
@@ -48,6 +56,7 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
       const count = sampleIn(fine.line)?.transitions ?? 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;
+      samplesRead += 1;
     }
     if (transitions > 0) append(found.summarized, within);
   }

@@ -4,6 +4,7 @@ import type { Explanation, Finding } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import {
   concerns,
+  durationQualifier,
   type Happenings,
   hasCause,
   type Incident,
@@ -46,7 +47,18 @@ export const incidentCommands = [
       const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
       const all = await client.incidents.list();
       const incidents = all.filter((one) => !only || concerns(one, only.clusterId, only.nodes));
-      printResult(given, { incidents }, () => table(incidents, incidentColumns) ?? 'No incidents are known.');
+      const unsearched = (await client.incidents.unsearched()).filter((one) => !only || one.clusterId === only.clusterId);
+      const gaps = unsearched.map(({ clusterId, fromUnixMs, toUnixMs, text }) => {
+        const name = fleet.clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
+        return `  ${name}, ${formatTime(fromUnixMs)} to ${formatTime(toUnixMs)}: ${text}`;
+      });
+      printResult(given, { incidents, unsearched }, () =>
+        paragraphs([
+          table(incidents, incidentColumns) ??
+            (gaps.length === 0 ? 'No incidents are known.' : 'No incidents were found in the periods that could be searched.'),
+          gaps.length === 0 ? [] : ['Incidents may be missing from these periods:', ...gaps],
+        ]),
+      );
     },
   }),
   command('incident show <id>', {
@@ -165,9 +177,10 @@ const incidentColumns: Columns<Incident> = {
     symptoms?.length ? `${title} (and ${counted(symptoms.length, 'more symptom')})` : title,
 };
 
-function lasted({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom): string {
+function lasted(symptom: Symptom): string {
+  const { beganAtUnixMs, endedAtUnixMs } = symptom;
   if (endedAtUnixMs === null) return 'open';
-  return `${isEndKnown ? '' : 'at least '}${formatDuration(endedAtUnixMs - beganAtUnixMs)}`;
+  return `${durationQualifier(symptom)}${formatDuration(endedAtUnixMs - beganAtUnixMs)}`;
 }
 
 function symptomLines(symptom: Symptom): string[] {

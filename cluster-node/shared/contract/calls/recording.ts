@@ -339,12 +339,15 @@ export const recordSurveySchema = z.object({
   transitions: periodsSchema,
   /** There were transitions, but only samples of minutes or hours are left. */
   summarized: periodsSchema,
+  /** Where the next page begins; null: this is the last page. */
+  nextUnixMs: z.number().nullable(),
 });
 export type RecordSurvey = z.infer<typeof recordSurveySchema>;
 
 /** Agents of 0.4.0 and earlier know only `withTraffic`. */
 export const recordingRequestSchema = recordedPeriodSchema.extend({
   withTraffic: z.boolean().optional(),
+  withoutSamples: z.boolean().optional(),
   /** Adds the findings on the host that were already present when the period began. */
   withFindings: z.boolean().optional(),
   /** Combines samples and traffic into steps of this length. Without it, the page has the finest samples that exist. */

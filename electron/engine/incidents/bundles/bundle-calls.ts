@@ -1,10 +1,9 @@
-import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
 import { implement } from '@orpc/server';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { bundleCalls, LONGEST_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../contract/bundle.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type BundleParts, gatherBundle } from './gather.ts';
+import { packBundle } from './packing.ts';
 
 const os = implement(bundleCalls);
 
@@ -15,9 +14,8 @@ export function bundleHandlers(parts: BundleParts) {
       if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier one.');
       if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle holds at most 24 hours.');
       const bundle = await gatherBundle(parts, { ...input, toUnixMs });
-      const json = Buffer.from(JSON.stringify(bundle));
-      const packed = json.length > MAX_UNPACKED_BYTES ? null : await promisify(gzip)(json);
-      if (packed === null || packed.length > MAX_PACKED_BYTES)
+      const packed = await packBundle(bundle);
+      if (packed === null)
         throw refusal(
           `A bundle holds at most ${formatBytes(MAX_UNPACKED_BYTES)}, packed into ${formatBytes(MAX_PACKED_BYTES)}. This one would be larger.`,
         );

@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../../contract/bundle.ts';
+import type { Facts } from '../../../contract/causes.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import { networkOf } from '../../../contract/host-network.ts';
 import { hasCause, periodAround } from '../../../contract/incidents.ts';
@@ -10,6 +11,7 @@ import type { ClusterContext } from '../../changes/install/host/context.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { explain } from '../causes/pure/explain.ts';
+import { AFTER_MS, BEFORE_MS } from '../causes/pure/facts.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../tracking/happenings.ts';
 import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
@@ -29,12 +31,15 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
-  const [found] = await Promise.all([gatherFacts(parts, period), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
+  // One after the other, which bounds the memory.
+  await parts.watch.catchUp();
+  await parts.gaps.fill(clusterId, period);
+  const found = await gatherFacts(parts, period);
   const named = request.keyNames ? found : withoutKeyNames(found);
   const facts = request.replaceAddresses ? withoutClientNames(named) : named;
   const happenings = happeningsIn(parts, period);
   const [figures, journal, state] = await Promise.all([
-    wholeHistory(parts, happenings.outline, period),
+    wholeHistory(parts, happenings, period),
     periodJournal(parts, period),
     presentState(parts, clusterId),
   ]);
@@ -67,7 +72,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
       .slice(0, MOST_EXPLANATIONS)
       .map((part) =>
         explain(
-          { ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs },
+          narrowed({ ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }),
           'UTC',
         ),
       ),
@@ -77,6 +82,14 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     ],
   };
   return scrubbed(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
+}
+
+/** Leaves out the samples that a read of only this period would not have. */
+function narrowed(facts: Facts): Facts {
+  const isNear = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
+    atUnixMs >= facts.fromUnixMs - BEFORE_MS && atUnixMs - spanMs <= facts.toUnixMs + AFTER_MS;
+  const nodes = facts.nodes.map((node) => ({ ...node, samples: node.samples.filter(isNear), traffic: node.traffic?.filter(isNear) }));
+  return { ...facts, nodes };
 }
 
 async function presentState(parts: BundleParts, clusterId: string) {

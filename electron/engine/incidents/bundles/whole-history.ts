@@ -1,12 +1,17 @@
 /** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
-import type { Bundle } from '../../../contract/bundle.ts';
-import type { ClusterPeriod, Outline } from '../../../contract/incidents.ts';
+import { type Bundle, MOST_EXPLANATIONS } from '../../../contract/bundle.ts';
+import { type ClusterPeriod, type Happenings, MARGIN_MS } from '../../../contract/incidents.ts';
 import { answerHistory, type HistoryParts, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
 
 /** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
 const SECONDS_A_QUESTION = 540;
+/** A longer period has full resolution only where an incident begins or ends. Elsewhere its rows keep the peaks. */
+const MAX_DETAILED_MS = 2 * 3_600_000;
+const COARSE_ROWS = 18;
 
-export async function wholeHistory(parts: HistoryParts, { clusterId, members }: Outline, period: ClusterPeriod) {
+export async function wholeHistory(parts: HistoryParts, { outline, incidents }: Happenings, period: ClusterPeriod) {
+  const { clusterId, members } = outline;
+  const edges = incidents.slice(0, MOST_EXPLANATIONS).flatMap((one) => [one.beganAtUnixMs, one.seenAtUnixMs]);
   const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
   const { subjects, metrics } = await historyCatalogue(parts);
   const keys = subjects
@@ -19,11 +24,14 @@ export async function wholeHistory(parts: HistoryParts, { clusterId, members }: 
   let { fromUnixMs } = period;
   while (fromUnixMs < period.toUnixMs) {
     const toUnixMs = Math.min(period.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
+    const isDetailed =
+      period.toUnixMs - period.fromUnixMs <= MAX_DETAILED_MS ||
+      edges.some((edge) => edge >= fromUnixMs - MARGIN_MS && edge <= toUnixMs + MARGIN_MS);
     const batch = await answerHistory(parts, {
       keys,
       fromUnixMs,
       toUnixMs,
-      maxPoints: 600,
+      maxPoints: isDetailed ? 600 : COARSE_ROWS,
       mean: false,
       source: 'own',
     });

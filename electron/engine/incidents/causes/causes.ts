@@ -5,7 +5,7 @@ import type { Incident } from '../../../contract/incidents.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { brokenPathsOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
-import { readRecordings } from '../../monitoring/recordings/recordings.ts';
+import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
 import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
 import { actsWithin } from './pure/acts.ts';
 import { AFTER_MS, BEFORE_MS } from './pure/facts.ts';
@@ -21,12 +21,12 @@ export interface CausesParts extends LiveContext {
 export async function gatherFacts(
   parts: CausesParts,
   { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
-  { withTraffic = true } = {},
+  reading: Pick<RecordingsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
 ): Promise<Facts> {
   const { store, ledger, incidents, dates } = parts;
   const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
   const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
-  const recorded = await readRecordings(parts, { ...wider, withTraffic });
+  const recorded = await readRecordings(parts, { ...wider, ...reading });
   const nodes = recorded.map((node) => ({
     ...node,
     present: presentState(parts, node),

@@ -11,6 +11,8 @@ import { periodJournal } from './period-journal.ts';
 const os = implement(incidentCalls);
 /** A hung host must not delay the incidents that are already in the fleet file. */
 const FILL_PATIENCE_MS = 3000;
+/** A longer search continues in the background, and `unsearched` names what is left. */
+const SEARCH_PATIENCE_MS = 45_000;
 
 export interface IncidentCallParts extends IncidentParts {
   readonly watch: IncidentWatch;
@@ -21,9 +23,10 @@ export function incidentHandlers(parts: IncidentCallParts) {
   const { store, incidents, watch, gaps } = parts;
   return os.router({
     list: os.list.handler(async () => {
-      await watch.catchUp();
+      await Promise.race([watch.catchUp(), pause(SEARCH_PATIENCE_MS, undefined, { ref: false })]);
       return incidents.list();
     }),
+    unsearched: os.unsearched.handler(() => watch.unsearched()),
     changes: os.changes.handler(({ signal }) => changesOf(incidents.watch(signal))),
     markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId)),
     takeNews: os.takeNews.handler(() => incidents.takeNews()),
@@ -32,7 +35,7 @@ export function incidentHandlers(parts: IncidentCallParts) {
     addNote: os.addNote.handler(({ input }) => addNote(store, input)),
     removeNote: os.removeNote.handler(({ input }) => removeNote(store, input.noteId)),
     happenings: os.happenings.handler(async ({ input }) => {
-      await Promise.race([gaps.fill(input.clusterId), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
+      await Promise.race([gaps.fill(input.clusterId, input), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
       return happeningsIn(parts, input);
     }),
     journal: os.journal.handler(({ input }) => {

@@ -2,17 +2,17 @@
  * Opens and closes incidents. It looks at the fleet once a second. For a time in which it could not see a cluster, it
  * replays the nodes' recordings.
  */
-import * as z from 'zod';
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
+import type { Unsearched } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { HostHealths } from '../../monitoring/health/host-health.ts';
 import type { ObservedCluster, Trends } from '../../monitoring/status/observed-cluster.ts';
-import { gatherFacts } from '../causes/causes.ts';
 import type { IncidentParts } from './happenings.ts';
-import { replay } from './pure/replay.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
 import { judgedClusters, lookAt } from './pure/troubles.ts';
+import { overlapOf, RECORDER_LAG_MS, RecordSearch } from './record-search.ts';
+import { isFinal, SearchProgress } from './search-progress.ts';
 
 export interface IncidentWatchParts extends IncidentParts {
   readonly fleet: {
@@ -23,15 +23,11 @@ export interface IncidentWatchParts extends IncidentParts {
   readonly health: Pick<HostHealths, 'list'>;
 }
 
-/** Stored for each cluster: up to when it was searched for incidents, and its usual latency then. */
-const SEARCHED = 'incidentsSearched';
-const searchedSchema = z.object({ upToUnixMs: z.number(), usualMs: z.number().nullable() });
-
 /** A period in which the engine has observed a cluster without interruption. */
 interface Sight {
   readonly sinceUnixMs: number;
   upToUnixMs: number;
-  /** True once the time before this period has been searched for incidents. */
+  /** True once the time before this period has been handed to the search. */
   isCaughtUp: boolean;
   /** When to replay the recordings or, once caught up, when to store the progress. */
   dueAtUnixMs: number;
@@ -40,24 +36,23 @@ interface Sight {
 const BREAK_MS = 5000;
 /** Most CLI commands exit before this delay, so they never read recordings. */
 const DUE_AFTER_MS = 10_000;
-const RETRY_AFTER_MS = 300_000;
-const RECORDED_MS = 24 * 3_600_000;
-/** The newest seconds are not recorded yet. */
-const RECORDER_LAG_MS = 2000;
+const RETRY_AFTER_MS = 120_000;
 
 export class IncidentWatch {
   readonly #parts: IncidentWatchParts;
   readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
   readonly #timer = setInterval(() => this.#look(), 1000).unref();
-  #isStopped = false;
+  /** By cluster id: the latest search. The searches of a cluster run one at a time. */
+  readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
+  readonly #stopping = new AbortController();
 
   constructor(parts: IncidentWatchParts) {
     this.#parts = parts;
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopping.abort();
     clearInterval(this.#timer);
   }
 
@@ -65,11 +60,19 @@ export class IncidentWatch {
   async catchUp(): Promise<void> {
     const behind = this.#parts.fleet
       .snapshot()
-      .clusters.filter(({ clusterId }) => !this.#sights.get(clusterId)?.isCaughtUp);
+      .clusters.filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
     await Promise.all(
       behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
     );
-    if (behind.length > 0 && !this.#isStopped) this.#look();
+    if (behind.length > 0 && !this.#stopping.signal.aborted) this.#look();
+  }
+
+  unsearched(): Unsearched[] {
+    return this.#parts.store.listClusters().flatMap(({ clusterId }) =>
+      this.#progress({ clusterId })
+        .read()
+        .gaps.map(({ fromUnixMs, toUnixMs, reason, text }) => ({ clusterId, fromUnixMs, toUnixMs, reason, text })),
+    );
   }
 
   #look(): void {
@@ -105,13 +108,17 @@ export class IncidentWatch {
   }
 
   #trendOf(cluster: ClusterView): ClusterTrend {
-    const trend = this.#trends.get(cluster.clusterId) ?? new ClusterTrend(this.#searched(cluster).usualMs);
+    const trend = this.#trends.get(cluster.clusterId) ?? new ClusterTrend(this.#progress(cluster).read().usualMs);
     this.#trends.set(cluster.clusterId, trend);
     return trend;
   }
 
-  #searched({ clusterId }: ClusterView) {
-    return this.#parts.store.getDocument(SEARCHED, clusterId, searchedSchema) ?? { upToUnixMs: 0, usualMs: null };
+  #progress({ clusterId }: Pick<ClusterView, 'clusterId'>): SearchProgress {
+    return new SearchProgress(this.#parts.store, clusterId);
+  }
+
+  #hasGaps(cluster: ClusterView): boolean {
+    return !this.#progress(cluster).read().gaps.every(isFinal);
   }
 
   #saw(cluster: ClusterView, nowUnixMs: number): void {
@@ -124,43 +131,44 @@ export class IncidentWatch {
     }
     sight.upToUnixMs = nowUnixMs;
     if (nowUnixMs < sight.dueAtUnixMs) return;
-    sight.dueAtUnixMs = nowUnixMs + (sight.isCaughtUp ? DUE_AFTER_MS : RETRY_AFTER_MS);
-    if (!sight.isCaughtUp) void this.#replay(cluster);
-    else
-      this.#parts.store.putDocument(SEARCHED, clusterId, {
-        upToUnixMs: nowUnixMs,
-        usualMs: this.#trendOf(cluster).usualMs,
-      });
+    sight.dueAtUnixMs = nowUnixMs + DUE_AFTER_MS;
+    if (sight.isCaughtUp) this.#progress(cluster).update({ upToUnixMs: nowUnixMs, usualMs: this.#trendOf(cluster).usualMs });
+    const isRetryDue = nowUnixMs - (this.#searches.get(clusterId)?.atUnixMs ?? 0) > RETRY_AFTER_MS;
+    if (!sight.isCaughtUp || (isRetryDue && this.#hasGaps(cluster))) void this.#replay(cluster);
   }
 
   async #replay(cluster: ClusterView): Promise<void> {
-    const { incidents, store, clock, log } = this.#parts;
-    const { clusterId, createdAtUnixMs } = cluster;
-    const { thresholds } = incidents;
+    const { clock, log } = this.#parts;
+    const { clusterId } = cluster;
+    const { signal } = this.#stopping;
     const sight = this.#sights.get(clusterId);
-    // The searches overlap. Otherwise a problem on their boundary could be too short for an incident in either one.
-    const overlapMs = thresholds.lastsSeconds * 1000 + RECORDER_LAG_MS;
-    try {
-      const { upToUnixMs, usualMs } = this.#searched(cluster);
-      const toUnixMs = clock() - RECORDER_LAG_MS;
-      const fromUnixMs = Math.max(upToUnixMs - 2 * overlapMs, createdAtUnixMs, toUnixMs - RECORDED_MS);
-      if (fromUnixMs >= toUnixMs) return;
-      const facts = await gatherFacts(this.#parts, { clusterId, fromUnixMs, toUnixMs }, { withTraffic: false });
-      if (this.#isStopped) return;
-      const trend = new ClusterTrend(usualMs);
-      incidents.change((kept) =>
-        kept.merge(replay({ facts, cluster, trend, thresholds }), sight?.sinceUnixMs ?? toUnixMs),
-      );
-      if (facts.nodes.filter(({ problem }) => problem === null).length < cluster.quorum.size) return;
-      if (trend.usualMs !== null) this.#trends.set(clusterId, trend);
-      // The search of a new cluster starts at its creation again, so that the first start of its nodes is recognised.
-      if (toUnixMs - createdAtUnixMs > RETRY_AFTER_MS)
-        store.putDocument(SEARCHED, clusterId, { upToUnixMs: toUnixMs, usualMs: trend.usualMs });
-      if (sight === undefined) return;
-      sight.isCaughtUp = toUnixMs - sight.sinceUnixMs >= overlapMs;
-      sight.dueAtUnixMs = clock() + DUE_AFTER_MS;
-    } catch (error) {
-      if (!this.#isStopped) log.warn({ err: error, clusterId }, 'recordings not searched for incidents');
-    }
+    const isUpToNow = !sight?.isCaughtUp;
+    const earlier = this.#searches.get(clusterId)?.done;
+    const search = async () => {
+      if (isUpToNow) this.#noteUnobserved(cluster, sight);
+      await earlier;
+      signal.throwIfAborted();
+      const observedSinceUnixMs = sight?.sinceUnixMs ?? Infinity;
+      const trend = await new RecordSearch(this.#parts, { cluster, observedSinceUnixMs, signal }).run();
+      if (!isUpToNow || trend === null || trend.usualMs === null) return;
+      this.#trends.set(clusterId, trend);
+      this.#progress(cluster).update({ usualMs: trend.usualMs });
+    };
+    const done = search().catch((error: unknown) => {
+      if (!signal.aborted) log.warn({ err: error, clusterId }, 'recordings not searched for incidents');
+    });
+    this.#searches.set(clusterId, { done, atUnixMs: clock() });
+    await done;
+  }
+
+  /** Stores the time since the cluster was last observed as a gap to be searched. */
+  #noteUnobserved(cluster: ClusterView, sight: Sight | undefined): void {
+    const { clock, incidents } = this.#parts;
+    const progress = this.#progress(cluster);
+    const { upToUnixMs, gaps } = progress.read();
+    const period = { fromUnixMs: Math.max(upToUnixMs, cluster.createdAtUnixMs), toUnixMs: clock() - RECORDER_LAG_MS };
+    const gap = { ...period, reason: 'pending', text: 'The search has not finished yet.', notedAtUnixMs: clock() } as const;
+    if (period.fromUnixMs < period.toUnixMs) progress.update({ upToUnixMs: period.toUnixMs, gaps: [...gaps, gap] });
+    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= overlapOf(incidents.thresholds);
   }
 }

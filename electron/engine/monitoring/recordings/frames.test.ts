@@ -27,7 +27,7 @@ function leaders(beliefs: readonly string[], events: NodeRecording['events'] = [
       problem: null,
     } as NodeRecording;
   });
-  const frames = framesOf({ clusterId: 'c-00000001', voters: [1, 2, 3] }, nodes, 0);
+  const frames = framesOf({ clusterId: 'c-00000001', voters: [1, 2, 3] }, nodes, { stepMs: 1000 });
   const values = Array.from(
     frames,
     ({ rows }) => rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('leader')],

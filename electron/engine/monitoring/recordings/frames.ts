@@ -11,6 +11,7 @@ import { recordedClientService } from '../../../../cluster-node/shared/judgement
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { Frame } from '../telemetry/rings/frame.ts';
+import { layoutOf } from '../telemetry/rings/row-layout.ts';
 
 interface Seen {
   readonly node: NodeRecording;
@@ -24,16 +25,22 @@ const STAMP_MS = 20;
 const BLIP_MS = 2000;
 const LONGEST_RUN_MS = 20_000;
 
-/** Oldest first: one frame a second from `secondsFromUnixMs` on, and one in ten seconds before that. */
+interface Resolution {
+  readonly stepMs: number;
+  /** The worst `clientService` within a step, by the start of the step. */
+  readonly worstService?: ReadonlyMap<number, number> | undefined;
+}
+
+/** Oldest first: one frame for each step that has samples. */
 export function* framesOf(
   { clusterId, voters }: { readonly clusterId: string; readonly voters: readonly number[] },
   nodes: readonly NodeRecording[],
-  secondsFromUnixMs: number,
+  { stepMs, worstService }: Resolution,
 ): Generator<Frame> {
   const moments = new Map<number, Map<string, Seen>>();
   for (const node of nodes)
     for (const sample of node.samples)
-      for (const atUnixMs of momentsOf(sample, sample.atUnixMs < secondsFromUnixMs ? 10_000 : 1000)) {
+      for (const atUnixMs of stepMs > 1000 ? coarseMomentsOf(sample, stepMs) : momentsOf(sample, stepMs)) {
         const seen = moments.get(atUnixMs) ?? new Map<string, Seen>();
         moments.set(atUnixMs, seen.set(node.nodeId, worseOf(seen.get(node.nodeId), { node, sample })));
       }
@@ -54,6 +61,8 @@ export function* framesOf(
     // Busy nodes miss a second now and then, and the one that is left may be cut off.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
+    const worst = worstService?.get(atUnixMs);
+    if (worst !== undefined) figures.clientService = Math.min(figures.clientService ?? worst, worst);
     if (figures.leader) ledAtUnixMs = atUnixMs;
     isBorn ||= Boolean(figures.leader);
     if (isBorn) frame.put(clusterId, figures);
@@ -67,6 +76,21 @@ function momentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs:
   const ranMs = spanMs - Math.max(0, (longestPauseMs ?? 0) - SHORT_PAUSE_MS);
   const first = Math.min(last, Math.ceil((atUnixMs - Math.min(ranMs, LONGEST_RUN_MS) - STAMP_MS) / stepMs));
   return Array.from({ length: last - first + 1 }, (_, at) => (first + at) * stepMs);
+}
+
+/** The steps that a sample covers for the most part, and at least the step that holds its middle. */
+function coarseMomentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
+  const pauseMs = longestPauseMs ?? 0;
+  // A pause that is longer than a step remains a gap. It is at the end of its sample.
+  const [from, to] = [(atUnixMs - spanMs) / stepMs, (atUnixMs - (pauseMs > stepMs ? pauseMs : 0)) / stepMs];
+  const length = Math.round(to) - Math.round(from);
+  if (length < 1) return [Math.floor((from + to) / 2) * stepMs];
+  return Array.from({ length }, (_, at) => (Math.round(from) + at) * stepMs);
+}
+
+/** The index in `clientStates`, where lower is worse; NaN if it is unknown. */
+export function clientServiceIn({ rows }: Frame): number {
+  return rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('clientService')] ?? Number.NaN;
 }
 
 /** If several samples fall on one step, the peak must be kept. */

@@ -2,19 +2,28 @@
  * Fills gaps in the history and the timeline from the nodes' flight records. The console's own observations are kept.
  */
 import * as z from 'zod';
+import { recordedPeriodSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Period } from '../../../contract/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { LiveContext } from '../live/context.ts';
 import { RECENT_MS } from '../telemetry/figures.ts';
-import { HISTORY_SECONDS } from '../telemetry/history.ts';
-import { framesOf } from './frames.ts';
+import { OLDEST_SECONDS } from '../telemetry/store/tiers.ts';
+import { fillPiece, newestPiece } from './backfill.ts';
 import { tellMissedEvents } from './missed-events.ts';
+import { clipped, union, without } from './pure/period-sets.ts';
 import { readRecordings } from './recordings.ts';
 
-/** A document for each cluster: by node id, the time up to which the console has no gap. */
+/** A document for each cluster: by node id, the time up to which the timeline has no gap. */
 const COMPLETE = 'completeUpTo';
 const completeSchema = z.record(z.string(), z.number());
+/** A document for each cluster: by node id, the periods before that time that the history still lacks. */
+const BACKLOG = 'historyBacklog';
+const backlogSchema = z.record(z.string(), z.array(recordedPeriodSchema));
 
-const DAY_MS = 24 * 3_600_000;
+const HOUR_MS = 3_600_000;
+const ALL_TIME = { fromUnixMs: 0, toUnixMs: Infinity };
+/** The timeline needs samples only to date the ends of runs precisely. They are not read for a longer gap. */
+const MAX_SAMPLED_GAP_MS = HOUR_MS / 4;
 /** Time for the cluster's other hosts to connect, and for the record to reach the console's first observed second. */
 const SETTLE_MS = 3000;
 /** A longer time between two samples of a host is a gap. */
@@ -31,8 +40,8 @@ export class GapFiller {
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
   readonly #due = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>();
   readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();
-  /** One cluster at a time, which bounds the memory. */
-  #queue: Promise<void> = Promise.resolve();
+  /** One piece at a time, which bounds the memory. */
+  #queue: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
   constructor(parts: LiveContext) {
@@ -44,14 +53,31 @@ export class GapFiller {
     });
   }
 
-  /** Resolves when the gaps are filled as far as the hosts answer. Never rejects. */
-  fill(clusterId: string): Promise<void> {
-    this.#queue = this.#queue
-      .then(() => this.#fill(clusterId))
+  /** Resolves when the gaps within the period are filled as far as the hosts answer, newest first. Never rejects. */
+  async fill(clusterId: string, period: Period = ALL_TIME): Promise<void> {
+    const problems = new Map<string, string>();
+    const wholeHours = {
+      fromUnixMs: Math.floor(period.fromUnixMs / HOUR_MS) * HOUR_MS,
+      toUnixMs: Math.ceil(period.toUnixMs / HOUR_MS) * HOUR_MS,
+    };
+    let hasMore = await this.#inTurn(clusterId, () => this.#fillTimeline(clusterId, problems));
+    while (hasMore) hasMore = await this.#inTurn(clusterId, () => this.#fillNewest(clusterId, wholeHours, problems));
+  }
+
+  /** Resolves with whether to continue. */
+  #inTurn(clusterId: string, work: () => Promise<boolean>): Promise<boolean> {
+    const done = this.#queue
+      .then(() => !this.#isOver(clusterId) && work())
       .catch((error: unknown) => {
         if (!this.#isStopped) this.#parts.log.warn({ err: error, clusterId }, 'gaps of the history not filled');
+        return false;
       });
-    return this.#queue;
+    this.#queue = done;
+    return done;
+  }
+
+  #isOver(clusterId: string): boolean {
+    return this.#isStopped || this.#parts.store.getCluster(clusterId) === null;
   }
 
   stop(): void {
@@ -104,34 +130,60 @@ export class GapFiller {
     const { store, clock } = this.#parts;
     const known = store.getDocument(COMPLETE, clusterId, completeSchema);
     const complete: Record<string, number> = {};
+    const backlog = this.#backlog(clusterId);
+    const oldestUnixMs = Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - OLDEST_SECONDS * 1000);
     let hasGap = false;
     for (const { nodeId, hostId } of store.listMembers(clusterId)) {
-      const upTo = Math.max(known?.[nodeId] ?? 0, clock() - DAY_MS);
+      const upTo = Math.max(known?.[nodeId] ?? 0, oldestUnixMs);
       const watched = this.#watched.get(hostId);
       const isJoined = watched !== undefined && watched.fromUnixMs <= upTo;
       complete[nodeId] = isJoined ? Math.max(upTo, watched.toUnixMs) : upTo;
-      hasGap ||= !isJoined && watched !== undefined && clock() - watched.fromUnixMs < RETRY_MS;
+      const isComplete = isJoined && !backlog[nodeId]?.length;
+      hasGap ||= !isComplete && watched !== undefined && clock() - watched.fromUnixMs < RETRY_MS;
     }
     store.putDocument(COMPLETE, clusterId, complete);
     return { complete, hasGap };
   }
 
-  async #fill(clusterId: string): Promise<void> {
-    const { store, agents, history, clock } = this.#parts;
-    if (this.#isStopped || store.getCluster(clusterId) === null) return;
+  #backlog(clusterId: string): Record<string, Period[]> {
+    return this.#parts.store.getDocument(BACKLOG, clusterId, backlogSchema) ?? {};
+  }
+
+  /** The timeline needs its events oldest first, so it gets the whole gap at once. The gap then joins the backlog. */
+  async #fillTimeline(clusterId: string, problems: Map<string, string>): Promise<boolean> {
+    const { store, agents, clock } = this.#parts;
     const { complete } = this.#noteWatched(clusterId);
     const toUnixMs = clock();
     const reachable = store.listMembers(clusterId).filter(({ hostId }) => agents.stateOf(hostId)?.kind !== 'lost');
     const fromUnixMs = Math.min(toUnixMs, ...reachable.map(({ nodeId }) => complete[nodeId] ?? toUnixMs)) - GAP_MS;
-    const nodes = await readRecordings(this.#parts, { clusterId, fromUnixMs, toUnixMs });
-    if (this.#isStopped || store.getCluster(clusterId) === null) return;
-    const { voters } = this.#parts.nodes.status(clusterId);
-    await history.fill(framesOf({ clusterId, voters }, nodes, toUnixMs - HISTORY_SECONDS * 1000));
-    if (this.#isStopped || store.getCluster(clusterId) === null) return;
+    const withoutSamples = toUnixMs - fromUnixMs > MAX_SAMPLED_GAP_MS;
+    const nodes = await readRecordings(this.#parts, { clusterId, fromUnixMs, toUnixMs, withoutSamples, problems });
+    if (this.#isOver(clusterId)) return false;
+    const backlog = this.#backlog(clusterId);
     for (const node of nodes.filter(({ problem }) => problem === null)) {
-      tellMissedEvents(this.#parts, node, { fromUnixMs: complete[node.nodeId] ?? fromUnixMs, toUnixMs });
-      complete[node.nodeId] = toUnixMs;
+      const { nodeId } = node;
+      const gap = { fromUnixMs: complete[nodeId] ?? fromUnixMs, toUnixMs };
+      tellMissedEvents(this.#parts, node, gap);
+      backlog[nodeId] = union([...(backlog[nodeId] ?? []), { ...gap, fromUnixMs: gap.fromUnixMs - GAP_MS }]);
+      complete[nodeId] = toUnixMs;
     }
+    store.putDocument(BACKLOG, clusterId, backlog);
     store.putDocument(COMPLETE, clusterId, complete);
+    return true;
+  }
+
+  /** false: nothing is left that can be filled now. */
+  async #fillNewest(clusterId: string, period: Period, problems: Map<string, string>): Promise<boolean> {
+    const { store, clock } = this.#parts;
+    const backlog = this.#backlog(clusterId);
+    const readable = () => store.listMembers(clusterId).filter(({ nodeId }) => !problems.has(nodeId));
+    const gap = clipped(union(readable().flatMap(({ nodeId }) => backlog[nodeId] ?? [])), period).at(-1);
+    if (gap === undefined) return false;
+    const piece = newestPiece(gap, clock());
+    await fillPiece(this.#parts, { clusterId, ...piece, problems });
+    if (this.#isOver(clusterId)) return false;
+    for (const { nodeId } of readable()) backlog[nodeId] = without(backlog[nodeId] ?? [], piece);
+    store.putDocument(BACKLOG, clusterId, backlog);
+    return true;
   }
 }

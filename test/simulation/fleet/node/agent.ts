@@ -89,6 +89,7 @@ export class SimulatedAgent {
       remove: ({ nodeId }) => ({ removed: this.#remove(nodeId) }),
       logTail: () => ({ lines: [] }),
       logPage: () => ({ entries: [], skippedLines: 0 }),
+      recordSurvey: () => ({ recorded: [], transitions: [], summarized: [], nextUnixMs: null }),
       recording: () => ({ samples: [], events: [], nextUnixMs: null, lastRun: null }),
       sourceAddresses: () => ({ sources: [...keeper.machine.addresses] }),
       listFaults: ({ nodeId }) => ({ faults: [], isComplete: keeper.isRunning(nodeId) }),

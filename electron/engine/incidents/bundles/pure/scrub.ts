@@ -70,9 +70,16 @@ function mapTexts(value: unknown, clean: (text: string) => string, field: string
   if (typeof value === 'string')
     return FIXED_FIELD.test(field) ? value : SECRET_NAME.test(field) ? REMOVED : clean(value);
   if (typeof value !== 'object' || value === null) return value;
+  // Most of a bundle is numbers, so lists and objects without text are not copied.
+  if (field !== 'series' && !hasText(value)) return value;
   if (Array.isArray(value)) return value.map((item) => mapTexts(item, clean, field));
   // The keys of series contain mount points.
   return Object.fromEntries(
     Object.entries(value).map(([key, item]) => [field === 'series' ? clean(key) : key, mapTexts(item, clean, key)]),
   );
+}
+
+function hasText(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'string';
+  return 'series' in value || Object.values(value).some(hasText);
 }

@@ -96,6 +96,7 @@ export function incidentOf(group: Group): Incident {
     seenAtUnixMs: Math.max(...timed.map(({ seenAtUnixMs }) => seenAtUnixMs)),
     endedAtUnixMs: last.endedAtUnixMs,
     isEndKnown: last.isEndKnown,
+    ...(timed.some(({ isApproximate }) => isApproximate) && { isApproximate: true }),
     ...(others.length > 0 && { symptoms: others.map(symptomOf).sort((a, b) => a.beganAtUnixMs - b.beganAtUnixMs) }),
     foundIn: worst.foundIn,
     isRead: worst.isRead,
@@ -112,5 +113,5 @@ function longestOf(symptoms: readonly KeptSymptom[]): KeptSymptom {
 function symptomOf(kept: KeptSymptom) {
   const { key, kind, level, clusterId, hostId, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown } = kept;
   const { title, text } = endedAtUnixMs === null ? kept : (kept.past ?? kept);
-  return { key, kind, level, clusterId, hostId, title, text, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown };
+  return { key, kind, level, clusterId, hostId, title, text, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown, ...(kept.isApproximate && { isApproximate: true }) };
 }

@@ -27,6 +27,12 @@ const MAINTENANCE_MS = 10 * 60_000;
 /** A cluster is idle if it had no client for this long before an operation began. */
 const IDLE_AFTER_MS = 60_000;
 
+/** The times at which an operation stops excusing problems. */
+export function deadlinesOf({ kind, endedAtUnixMs }: Pick<Operation, 'kind' | 'endedAtUnixMs'>): number[] {
+  if (endedAtUnixMs === null || !plannedKinds.has(kind)) return [];
+  return kind === 'nodeStop' ? [endedAtUnixMs, endedAtUnixMs + MAINTENANCE_MS] : [endedAtUnixMs];
+}
+
 /** A cluster at one moment. */
 export interface Circumstances {
   readonly atUnixMs: number;

@@ -1,5 +1,5 @@
 /** Finds symptoms in the nodes' recordings, by judging each recorded second as the engine judges a live one. */
-import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { isCoarse, type RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { ClusterTrend, Pace } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { Situation } from '../../../../../cluster-node/shared/judgement/condition.ts';
 import type { Evidence } from '../../../../../cluster-node/shared/judgement/evidence.ts';
@@ -21,14 +21,15 @@ export interface Replay {
   readonly cluster: Pick<ClusterView, 'clusterId' | 'name' | 'createdAtUnixMs' | 'nodes'>;
   readonly trend: ClusterTrend;
   readonly thresholds: Thresholds;
+  /** The log of earlier periods, to be continued. */
+  readonly log?: SymptomLog;
 }
 
 /** A longer sample is a summary of ten seconds. */
 const FINE_SPAN_MS = 5000;
 
 export function replay(given: Replay): readonly KeptSymptom[] {
-  const { facts, cluster, trend, thresholds } = given;
-  const log = new SymptomLog();
+  const { facts, cluster, trend, thresholds, log = new SymptomLog() } = given;
   const players = facts.nodes.map(playerOf);
   const judgeAt = judgeOf(given);
   const hosts = facts.nodes.map(hostPlayerOf);
@@ -65,7 +66,16 @@ export function replay(given: Replay): readonly KeptSymptom[] {
       thresholds.lastsSeconds * 1000,
     );
   }
+  for (const symptom of log.symptoms)
+    if ([symptom.beganAtUnixMs, symptom.endedAtUnixMs].some((edge) => edge !== null && isBlurred(facts.nodes, edge)))
+      log.put({ ...symptom, isApproximate: true });
   return log.symptoms;
+}
+
+/** Whether a coarse sample at this time may hold a transition, whose exact time is then unknown. */
+function isBlurred(nodes: readonly NodeRecording[], atUnixMs: number): boolean {
+  const holds = (one: RecordedSample) => Math.abs(one.atUnixMs - one.spanMs / 2 - atUnixMs) <= one.spanMs / 2 + STEP_MS;
+  return nodes.some(({ samples }) => samples.some((one) => one.transitions !== 0 && isCoarse(one) && holds(one)));
 }
 
 /** An old sample stands for ten seconds. If nothing is wrong in the first of them, it is not judged again. */

@@ -116,8 +116,11 @@ export class SymptomLog {
    */
   merge(recorded: readonly KeptSymptom[], blindUpToUnixMs: number): void {
     for (const found of recorded.toSorted(newestFirst).reverse()) {
-      const known = this.symptoms.findLast((one) => one.key === found.key && touch(one, found));
-      if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
+      const touched = this.symptoms.filter((one) => one.key === found.key && touch(one, found));
+      const [later, known] = [touched[0], touched.at(-1)];
+      if (known && later && later !== known && found.endedAtUnixMs === null && later.foundIn === 'recordings')
+        this.#join(known, later);
+      else if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
       else {
         const { key, beganAtUnixMs: sinceUnixMs, seenAtUnixMs } = found;
         const staysOpen = found.endedAtUnixMs === null && this.#open(key) === undefined;
@@ -127,7 +130,17 @@ export class SymptomLog {
     }
   }
 
-  #correct(known: KeptSymptom, found: KeptSymptom, blindUpToUnixMs: number): void {
+  /** Recordings are searched newest first, so the end of a long symptom may be found before its connection to the start. */
+  #join(earlier: KeptSymptom, later: KeptSymptom): void {
+    const { seenAtUnixMs, endedAtUnixMs, isEndKnown } = later;
+    this.symptoms = this.symptoms.filter((one) => one !== later);
+    this.put({ ...earlier, seenAtUnixMs, endedAtUnixMs, isEndKnown });
+  }
+
+  #correct(before: KeptSymptom, found: KeptSymptom, blindUpToUnixMs: number): void {
+    // Coarse samples do not improve times that are already known.
+    if (found.isApproximate && found.isEndKnown && before.isEndKnown) return;
+    const known = found.isApproximate ? { ...before, isApproximate: true } : before;
     const beganAtUnixMs = Math.min(known.beganAtUnixMs, found.beganAtUnixMs);
     const { seenAtUnixMs } = found;
     const isEndKnown = found.isEndKnown || known.isEndKnown;

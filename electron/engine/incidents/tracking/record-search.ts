@@ -1,0 +1,134 @@
+/**
+ * Searches the nodes' flight records for incidents, newest first. The hosts report when anything unusual began or ended,
+ * and only the windows around those times are read and replayed. An interrupted search continues where it stopped.
+ */
+import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import type { Facts } from '../../../contract/causes.ts';
+import type { Thresholds } from '../../../contract/incidents.ts';
+import type { ClusterView } from '../../../contract/model.ts';
+import type { Period } from '../../../contract/period.ts';
+import { clipped, union } from '../../monitoring/recordings/pure/period-sets.ts';
+import { type NodeSurvey, surveyRecords } from '../../monitoring/recordings/surveys.ts';
+import { gatherFacts } from '../causes/causes.ts';
+import { median } from '../causes/pure/statistics.ts';
+import type { IncidentParts } from './happenings.ts';
+import { STEP_MS } from './pure/node-player.ts';
+import { deadlinesOf } from './pure/planned.ts';
+import { replay } from './pure/replay.ts';
+import { batchesOf, type Search, SETUP_MS, unrecordedIn, windowsOf } from './pure/search-plan.ts';
+import { SymptomLog } from './pure/symptom-log.ts';
+import { isFinal, type SearchGap, SearchProgress } from './search-progress.ts';
+
+/** The newest seconds are not recorded yet. */
+export const RECORDER_LAG_MS = 2000;
+const RECENT_OPERATIONS = 200;
+const MIN_BASELINE_SAMPLES = 10;
+
+/** Searches overlap. Otherwise a problem on their boundary could be too short for an incident in either search. */
+export const overlapOf = ({ lastsSeconds }: Thresholds) => lastsSeconds * 1000 + RECORDER_LAG_MS;
+
+interface SearchOptions {
+  readonly cluster: ClusterView;
+  /** Since when the engine has been observing the cluster. */
+  readonly observedSinceUnixMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Use one instance for each run. */
+export class RecordSearch {
+  readonly #parts: IncidentParts;
+  readonly #options: SearchOptions;
+  readonly #progress: SearchProgress;
+  /** By node id: why its record could not be read. */
+  readonly #problems = new Map<string, string>();
+  #newestTrend: ClusterTrend | null = null;
+
+  constructor(parts: IncidentParts, options: SearchOptions) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#progress = new SearchProgress(parts.store, options.cluster.clusterId);
+  }
+
+  /** Searches each gap that can be searched now. Returns the trend at the end of the newest gap. */
+  async run(): Promise<ClusterTrend | null> {
+    const { store, agents } = this.#parts;
+    const isAway = (nodeId = '') => agents.stateOf(store.getMember(nodeId)?.hostId ?? '')?.kind === 'lost';
+    const due = this.#progress.read().gaps.filter((gap) => !isFinal(gap) && !isAway(gap.nodeId));
+    for (const gap of union(due).reverse()) await this.#search(gap);
+    return this.#newestTrend;
+  }
+
+  async #search(gap: Period): Promise<void> {
+    const { store, incidents, clock } = this.#parts;
+    const { cluster, observedSinceUnixMs, signal } = this.#options;
+    const { clusterId, createdAtUnixMs } = cluster;
+    const { thresholds } = incidents;
+    const overlapMs = 2 * overlapOf(thresholds);
+    const period = {
+      fromUnixMs: gap.fromUnixMs - overlapMs < createdAtUnixMs + SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
+      toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - RECORDER_LAG_MS),
+    };
+    const surveys = await surveyRecords(this.#parts, clusterId, period);
+    signal.throwIfAborted();
+    for (const { nodeId, problem } of surveys) if (problem !== null) this.#problems.set(nodeId, problem);
+    const operations = store.listOperations(RECENT_OPERATIONS).filter((one) => one.clusterId === clusterId);
+    const search = { period, surveys, createdAtUnixMs, thresholds, deadlines: operations.flatMap(deadlinesOf) };
+    let { toUnixMs } = gap;
+    for (const windows of batchesOf(windowsOf(search), overlapMs)) {
+      const { symptoms } = await this.#replay(windows, period);
+      incidents.change((kept) => kept.merge(symptoms, Math.min(observedSinceUnixMs, period.toUnixMs)));
+      const done = { fromUnixMs: Math.max(gap.fromUnixMs, windows[0]?.fromUnixMs ?? 0), toUnixMs };
+      this.#progress.noteSearched(done, clipped(this.#gapsIn(search, surveys), done));
+      toUnixMs = done.fromUnixMs;
+    }
+  }
+
+  /** One log follows all windows, so a problem that lasts from one window to the next is one symptom. */
+  async #replay(windows: readonly Period[], whole: Period): Promise<SymptomLog> {
+    const { cluster, signal } = this.#options;
+    const { thresholds } = this.#parts.incidents;
+    const reading = { withTraffic: false, withFindings: true, problems: this.#problems };
+    const log = new SymptomLog();
+    let trend = new ClusterTrend(this.#progress.read().usualMs);
+    for (const [at, window] of windows.entries()) {
+      const continues = windows[at - 1]?.toUnixMs === window.fromUnixMs;
+      const fromUnixMs = window.fromUnixMs + (continues ? STEP_MS : 0);
+      const facts = await gatherFacts(this.#parts, { clusterId: cluster.clusterId, ...window, fromUnixMs }, reading);
+      signal.throwIfAborted();
+      if (!continues && (fromUnixMs > whole.fromUnixMs || trend.usualMs === null))
+        trend = new ClusterTrend(usualBefore(facts) ?? trend.usualMs);
+      replay({ facts, cluster, trend, thresholds, log });
+    }
+    this.#newestTrend ??= trend;
+    return log;
+  }
+
+  #gapsIn(search: Search, surveys: readonly NodeSurvey[]): SearchGap[] {
+    const gapsOf = (periods: readonly Period[], why: Pick<SearchGap, 'reason' | 'text' | 'nodeId'>) =>
+      periods.map((period) => ({ ...period, ...why, notedAtUnixMs: this.#parts.clock() }));
+    return [
+      ...surveys.flatMap(({ nodeId, name }) => {
+        const problem = this.#problems.get(nodeId);
+        const text = `The flight record of ${name} could not be read. ${problem}`;
+        return problem === undefined ? [] : gapsOf([search.period], { reason: 'unreadable', nodeId, text });
+      }),
+      ...gapsOf(unrecordedIn(search, this.#options.cluster.quorum.size), {
+        reason: 'noRecord',
+        text: 'Too few nodes have a flight record of this period.',
+      }),
+      ...gapsOf(union(surveys.flatMap(({ summarized }) => summarized)), {
+        reason: 'summarized',
+        text: 'A node noticed something unusual, but has only coarse samples left. Short incidents may be missing.',
+      }),
+    ];
+  }
+}
+
+/** The usual latency of the slowest node in the minutes before the period. null: there were too few writes. */
+function usualBefore({ nodes, fromUnixMs }: Facts): number | null {
+  const usual = nodes.flatMap(({ samples }) => {
+    const calm = samples.filter((one) => one.atUnixMs < fromUnixMs && !one.transitions && one.commitP99Ms !== null);
+    return calm.length < MIN_BASELINE_SAMPLES ? [] : (median(calm, ({ commitP99Ms }) => commitP99Ms) ?? []);
+  });
+  return usual.length === 0 ? null : Math.max(...usual);
+}

@@ -1,0 +1,70 @@
+/** Stores up to when a cluster was observed or searched for incidents, and which earlier periods were left out. */
+import * as z from 'zod';
+import { unsearchedSchema } from '../../../contract/incidents.ts';
+import type { Period } from '../../../contract/period.ts';
+import { union, without } from '../../monitoring/recordings/pure/period-sets.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+
+const SEARCHED = 'incidentsSearched';
+
+const gapSchema = unsearchedSchema.omit({ clusterId: true }).extend({
+  /** With the reason `unreadable`: the period is searched again when this node's host answers. */
+  nodeId: z.string().optional(),
+  notedAtUnixMs: z.number(),
+});
+export type SearchGap = z.infer<typeof gapSchema>;
+
+const progressSchema = z.object({
+  upToUnixMs: z.number(),
+  /** The usual latency of commits at that time. */
+  usualMs: z.number().nullable(),
+  gaps: z.array(gapSchema).default([]),
+});
+type Progress = z.infer<typeof progressSchema>;
+
+/** A period whose records are gone is reported for this long. */
+const REPORTED_MS = 30 * 24 * 3_600_000;
+/** If there are more gaps with the same reason, the closest are joined. */
+const MAX_SIMILAR_GAPS = 5;
+
+export const isFinal = ({ reason }: SearchGap) => reason === 'noRecord' || reason === 'summarized';
+
+export class SearchProgress {
+  readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument'>;
+  readonly #clusterId: string;
+
+  constructor(store: Pick<FleetStore, 'getDocument' | 'putDocument'>, clusterId: string) {
+    this.#store = store;
+    this.#clusterId = clusterId;
+  }
+
+  /** The gaps are newest first. */
+  read(): Progress {
+    return this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema) ?? { upToUnixMs: 0, usualMs: null, gaps: [] };
+  }
+
+  update(changes: Partial<Progress>): void {
+    const progress = { ...this.read(), ...changes };
+    const current = progress.gaps.filter((gap) => !isFinal(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS);
+    const gaps = [...Map.groupBy(current, ({ reason, nodeId }) => `${reason} ${nodeId}`).values()]
+      .flatMap((similar) => joined(similar))
+      .sort((a, b) => b.toUnixMs - a.toUnixMs);
+    this.#store.putDocument(SEARCHED, this.#clusterId, { ...progress, gaps });
+  }
+
+  /** Replaces the gaps within a period that has just been searched. */
+  noteSearched(period: Period, gaps: readonly SearchGap[]): void {
+    this.update({ gaps: [...without(this.read().gaps, period), ...gaps] });
+  }
+}
+
+function joined(similar: readonly SearchGap[], gapMs = 1000): SearchGap[] {
+  const periods = union(similar, gapMs);
+  if (periods.length > MAX_SIMILAR_GAPS) return joined(similar, 2 * gapMs);
+  return periods.map((period) => ({
+    ...similar
+      .filter(({ fromUnixMs }) => fromUnixMs >= period.fromUnixMs && fromUnixMs <= period.toUnixMs)
+      .reduce((latest, one) => (one.notedAtUnixMs >= latest.notedAtUnixMs ? one : latest)),
+    ...period,
+  }));
+}

@@ -1,0 +1,67 @@
+/** Fills a long gap of the history in small pieces, each at the resolution that the history keeps for its age. */
+import type { NodeRecording } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { LiveContext } from '../live/context.ts';
+import { ROLLED_UP, SECONDS } from '../telemetry/store/tiers.ts';
+import { clientServiceIn, framesOf } from './frames.ts';
+import { clipped, split, union } from './pure/period-sets.ts';
+import { readRecordings } from './recordings.ts';
+import { surveyRecords } from './surveys.ts';
+
+export interface Piece extends Period {
+  readonly stepMs: number;
+}
+
+const HOUR_MS = 3_600_000;
+const STEPS_PER_PIECE = 1440;
+/** A sample is stamped a moment after its step has ended. */
+const STAMP_MS = 2000;
+
+/** Pieces are cut at whole hours, because the history computes each of its coarse rows only once. */
+export function newestPiece(gap: Period, nowUnixMs: number): Piece {
+  const wholeHour = (unixMs: number) => Math.floor(unixMs / HOUR_MS) * HOUR_MS;
+  const { stepSeconds, keptSeconds } = [SECONDS, ...ROLLED_UP].find(
+    (tier) => gap.toUnixMs > nowUnixMs - tier.keptSeconds * 1000,
+  ) ?? { stepSeconds: HOUR_MS / 1000, keptSeconds: Infinity };
+  const stepMs = stepSeconds * 1000;
+  const lengthMs = stepSeconds === SECONDS.stepSeconds ? 1 : STEPS_PER_PIECE * stepMs;
+  const earliestUnixMs = wholeHour(Math.max(gap.toUnixMs - lengthMs, nowUnixMs - keptSeconds * 1000));
+  return { fromUnixMs: Math.max(gap.fromUnixMs, earliestUnixMs), toUnixMs: gap.toUnixMs, stepMs };
+}
+
+interface Request extends Piece {
+  readonly clusterId: string;
+  /** See `readRecordings`. */
+  readonly problems: Map<string, string>;
+}
+
+export async function fillPiece(parts: LiveContext, request: Request): Promise<void> {
+  const { clusterId, fromUnixMs, toUnixMs, stepMs } = request;
+  const isFine = stepMs === SECONDS.stepSeconds * 1000;
+  const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
+  const nodes = await readRecordings(parts, { ...request, toUnixMs: toUnixMs + STAMP_MS, stepMs: isFine ? undefined : stepMs });
+  const worstService = isFine || !nodes.some(mayHideOutage) ? undefined : await worstServiceByStep(parts, request);
+  const frames = framesOf(cluster, nodes, { stepMs, worstService });
+  await parts.history.fill(frames.filter(({ atUnixMs }) => atUnixMs + stepMs > fromUnixMs && atUnixMs < toUnixMs));
+}
+
+const mayHideOutage = ({ samples }: NodeRecording) => samples.some(({ transitions }) => transitions !== 0);
+
+/** Coarse samples cannot show whether the nodes failed at the same time, so this reads the details around transitions. */
+async function worstServiceByStep(parts: LiveContext, { stepMs, ...request }: Request): Promise<Map<number, number>> {
+  const { clusterId } = request;
+  const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
+  const transitions = (await surveyRecords(parts, clusterId, request)).flatMap((one) => one.transitions);
+  const worst = new Map<number, number>();
+  for (const period of clipped(union(transitions, 60_000), request).flatMap((one) => split(one, HOUR_MS))) {
+    const nodes = await readRecordings(parts, { ...request, ...period });
+    for (const frame of framesOf(cluster, nodes, { stepMs: 1000 })) {
+      const { atUnixMs } = frame;
+      if (atUnixMs < period.fromUnixMs || atUnixMs > period.toUnixMs) continue;
+      const step = Math.floor(atUnixMs / stepMs) * stepMs;
+      const service = clientServiceIn(frame);
+      if (service < (worst.get(step) ?? Infinity)) worst.set(step, service);
+    }
+  }
+  return worst;
+}
