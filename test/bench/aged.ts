@@ -33,7 +33,9 @@ export async function benchAged(args: readonly string[]): Promise<void> {
       prepare();
       rounds.push(await openConsole(synod, stateDir));
     } while (rounds.length < Number(values.rounds));
-    return Object.fromEntries(Object.keys(rounds[0] ?? {}).map((name) => [name, median(rounds, (one) => one[name] ?? null)]));
+    return Object.fromEntries(
+      Object.keys(rounds[0] ?? {}).map((name) => [name, median(rounds, (one) => one[name] ?? null)]),
+    );
   };
   try {
     await resultOf(synod, 'lab up --hosts 3');
@@ -90,7 +92,9 @@ async function openConsole(synod: Synod, stateDir: string): Promise<Record<strin
 
 function isFilled(stateDir: string): boolean {
   const fleet = new DatabaseSync(join(stateDir, 'fleet.db'), { readOnly: true, timeout: 5000 });
-  const left = fleet.prepare(`SELECT 1 FROM documents, json_each(doc) WHERE kind = 'historyBacklog' AND value != '[]'`).all();
+  const left = fleet
+    .prepare(`SELECT 1 FROM documents, json_each(doc) WHERE kind = 'historyBacklog' AND value != '[]'`)
+    .all();
   fleet.close();
   return left.length === 0;
 }

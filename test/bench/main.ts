@@ -19,6 +19,7 @@
  *   patch-day  five hosts are rebooted under load, from the console and unattended
  *   recorder   what the flight recorder costs a node
  *   aged       a new console on a cluster that is 13 months old, beside a new cluster
+ *   idle       CPU time and disk writes of an idle node, beside the previous release
  *   counting   what counting its clients' calls costs a node
  *   stamps     what times, authors and the log in a store cost in puts and memory, beside 0.3.0
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
@@ -63,6 +64,7 @@ const suites: Readonly<Record<string, Suite>> = {
   'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
   recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
   aged: { load: async () => (await import('./aged.ts')).benchAged, file: 'aged.ts' },
+  idle: { load: async () => (await import('./idle.ts')).benchIdle, file: 'idle.ts' },
   counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
   stamps: { load: async () => (await import('./stamps.ts')).benchStamps, file: 'stamps.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },

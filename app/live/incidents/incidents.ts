@@ -2,7 +2,13 @@
 
 import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
-import { durationQualifier, hasCause, type Incident, periodAround, type Symptom } from '../../../electron/contract/incidents.ts';
+import {
+  durationQualifier,
+  hasCause,
+  type Incident,
+  periodAround,
+  type Symptom,
+} from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection, engine } from '../../state/connection.ts';

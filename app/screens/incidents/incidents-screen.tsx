@@ -99,8 +99,9 @@ function Table({ clusterId }: { clusterId: string }) {
   const { nodes = [] } = useCluster(clusterId) ?? {};
   return (
     <>
-<UnsearchedPeriods clusterId={clusterId} />
-<IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} /></>
+      <UnsearchedPeriods clusterId={clusterId} />
+      <IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} />
+    </>
   );
 }
 

@@ -56,7 +56,9 @@ export class FileCache {
       first && first.bootId === last?.bootId
         ? [first, last]
         : (await this.lines(file))
-            .filter(({ stamp }, at, all) => [all[at - 1], all[at + 1]].some((one) => one?.stamp.bootId !== stamp.bootId))
+            .filter(({ stamp }, at, all) =>
+              [all[at - 1], all[at + 1]].some((one) => one?.stamp.bootId !== stamp.bootId),
+            )
             .map(({ stamp }) => stamp);
     this.#edges.set(file.path, { version: file.version, stamps });
     return stamps;

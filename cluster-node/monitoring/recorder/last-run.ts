@@ -27,8 +27,10 @@ export async function readLastRun(
   const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);
   if (last === undefined) return null;
   const agoMs = Math.max(0, now.unixMs - last.atUnixMs);
-  const run = eventLines.flatMap((line) => eventIn(line) ?? []).findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
-  const sample = seconds.flatMap((line) => sampleIn(line) ?? [])    .at(-1);
+  const run = eventLines
+    .flatMap((line) => eventIn(line) ?? [])
+    .findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
+  const sample = seconds.flatMap((line) => sampleIn(line) ?? []).at(-1);
   const isOtherBoot = last.stamp.bootId !== now.bootId;
   if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
     return {

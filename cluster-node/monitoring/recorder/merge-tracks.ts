@@ -26,9 +26,9 @@ export async function* sampleLines(
   const lines = isDetailTrack(source)
     ? files.savedLines(source, 'seconds', period)
     : files.lines(source, period.fromUnixMs);
-  const stepMs = source === 'minutes' || source === 'hours' ? STEP_MS[source] : 0;
+  const stepMs = source === 'minutes' || source === 'hours' ? STEP_MS[source] : 1;
   let coveredUpTo = within.fromUnixMs;
-  let previousUnixMs = Infinity;
+  let previousUnixMs = -Infinity;
   const hasGapBefore = (toUnixMs: number) => toUnixMs - coveredUpTo > SLACK_MS && toUnixMs + SLACK_MS >= fromUnixMs;
   const fill = (toUnixMs: number) =>
     sampleLines(files, others, { fromUnixMs, within: { fromUnixMs: coveredUpTo, toUnixMs } });
@@ -38,7 +38,8 @@ export async function* sampleLines(
     if (spanMs === null) continue;
     if (atUnixMs > within.toUnixMs + SLACK_MS) break;
     // The span of a coarse sample does not include the time in which the node was down.
-    const beganUnixMs = Math.min(atUnixMs - spanMs, Math.max(previousUnixMs, atUnixMs - stepMs));
+    const stepStartUnixMs = Math.floor((atUnixMs - spanMs + SLACK_MS) / stepMs) * stepMs;
+    const beganUnixMs = Math.min(atUnixMs - spanMs, Math.max(previousUnixMs, stepStartUnixMs));
     previousUnixMs = atUnixMs;
     if (atUnixMs < coveredUpTo || beganUnixMs < within.fromUnixMs - SLACK_MS) continue;
     if (hasGapBefore(beganUnixMs)) yield* fill(beganUnixMs);
@@ -54,7 +55,10 @@ export async function* linesWithSaved(files: RecordFiles, track: 'events' | 'tra
   const oldestUnixMs = (await files.lines(track, fromUnixMs).next()).value?.atUnixMs ?? Infinity;
   if (oldestUnixMs > fromUnixMs) {
     const lost = { fromUnixMs, toUnixMs: Math.min(period.toUnixMs, oldestUnixMs) };
-    for await (const line of byTime(files.savedLines('failures', track, lost), files.savedLines('slowdowns', track, lost)))
+    for await (const line of byTime(
+      files.savedLines('failures', track, lost),
+      files.savedLines('slowdowns', track, lost),
+    ))
       if (line.atUnixMs >= fromUnixMs && line.atUnixMs < oldestUnixMs) yield line;
   }
   for await (const line of files.lines(track, fromUnixMs)) if (line.atUnixMs >= fromUnixMs) yield line;

@@ -72,5 +72,8 @@ function sourcesFor({ stepMs, withDetail }: RecordingRequest): SampleSource[] {
   if (stepMs === undefined) return ['seconds', 'failures', 'slowdowns', 'tens', 'minutes', 'hours'];
   if (withDetail) return ['failures', 'slowdowns', 'seconds', 'tens', 'minutes', 'hours'];
   const tiers = ['seconds', 'tens', 'minutes', 'hours'] as const;
-  return [...tiers.filter((tier) => STEP_MS[tier] <= stepMs).reverse(), ...tiers.filter((tier) => STEP_MS[tier] > stepMs)];
+  return [
+    ...tiers.filter((tier) => STEP_MS[tier] <= stepMs).reverse(),
+    ...tiers.filter((tier) => STEP_MS[tier] > stepMs),
+  ];
 }

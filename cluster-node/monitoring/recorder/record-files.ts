@@ -51,7 +51,10 @@ export class RecordFiles {
   readonly #indexes = new Map<Track, TrackIndex>();
   readonly #lastRead = new Map<Track, { readonly file: DatedFile; readonly lines: readonly Line[] }>();
 
-  constructor(dataDir: string, { now = stampNow(), cache = new FileCache(recorderFolder(dataDir)) }: RecordOptions = {}) {
+  constructor(
+    dataDir: string,
+    { now = stampNow(), cache = new FileCache(recorderFolder(dataDir)) }: RecordOptions = {},
+  ) {
     this.#now = now;
     this.#cache = cache;
   }
@@ -78,6 +81,12 @@ export class RecordFiles {
         if (line.atUnixMs > endUnixMs || !before.some(({ text }) => text === line.text)) yield line;
       before = lines;
     }
+  }
+
+  async linesAfter(track: Track, afterUnixMs: number): Promise<Line[]> {
+    const lines: Line[] = [];
+    for await (const line of this.lines(track, afterUnixMs)) if (line.atUnixMs > afterUnixMs) lines.push(line);
+    return lines;
   }
 
   /** The lines of `track` that the blocks of `saved` hold, beginning with the last block before `fromUnixMs`. */

@@ -33,6 +33,9 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
 const later = (ms: number): Stamp => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
 const read = (period = always) => readRecording(dataDir, period, { now });
 
+/** The figures of these tests count as a problem, so the blocks hold copies of some lines. */
+const removeBlocks = () => rmSync(filePath(recorderFolder(dataDir), 'failures', 1));
+
 /** Records a node in a cluster of nine, with long figures. */
 async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {
   const peers = Array.from({ length: 8 }, (_, at) => ({ memberSlot: at + 2, ...mapFigures(peerFigures, () => 20.5) }));
@@ -53,6 +56,7 @@ async function record(seconds: number, figures: Partial<Measurement> = {}): Prom
 test('the last hour is kept by the second, and the time before it by ten seconds with their peaks', async () => {
   await record(1, { commitP99Ms: 900, writes: 1 });
   for (let batch = 0; batch < 70; batch++) await record(100, { writes: 2 });
+  removeBlocks();
   const samples = (await read()).samples.map((packed) => unpack(...packed));
   expect(samples[0]).toMatchObject({ atUnixMs: START + 10_000, spanMs: 10_000, commitP99Ms: 900, writes: 19 });
   expect(samples.slice(-3600).every(({ spanMs }) => spanMs === 1000)).toBe(true);
@@ -82,6 +86,7 @@ test('what cannot be written waits, and what does not fit is counted', async () 
   rmSync(recorderFolder(dataDir));
   await record(1);
   await record(1);
+  removeBlocks();
   const { samples, events } = await read();
   const seconds = samples.filter(([, [spanMs]]) => spanMs === 1000).length;
   expect(seconds).toBeGreaterThan(400);

@@ -1,11 +1,6 @@
 /** Finds the parts of a record that may hold an incident. It reads finer tiers only where a coarse sample has transitions. */
-import {
-  MAX_SURVEY_PERIODS,
-  type RecordedPeriod,
-  type RecordSurvey,
-} from '../../shared/contract/calls/recording.ts';
+import { MAX_SURVEY_PERIODS, type RecordedPeriod, type RecordSurvey } from '../../shared/contract/calls/recording.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
-import { STEP_MS } from './format.ts';
 import { linesWithSaved, sampleLines } from './merge-tracks.ts';
 import { eventIn, type RecordFiles, sampleIn } from './record-files.ts';
 
@@ -33,7 +28,11 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
   // Earlier releases do not count transitions.
   const detector = new AnomalyDetector();
   let samplesRead = 0;
-  for await (const { line, source, beganUnixMs } of sampleLines(files, ['hours', 'minutes', 'tens', 'seconds'], period)) {
+  for await (const { line, source, beganUnixMs } of sampleLines(
+    files,
+    ['hours', 'minutes', 'tens', 'seconds'],
+    period,
+  )) {
     if (beganUnixMs > period.toUnixMs) return;
     if (++samplesRead > SAMPLES_PER_PAGE) {
       found.nextUnixMs = line.atUnixMs;
@@ -50,9 +49,7 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
       continue;
     }
     const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
-    // The first coarse sample of a record may have begun earlier than its span says.
-    const fromUnixMs = Math.min(beganUnixMs, line.atUnixMs - STEP_MS[source === 'hours' ? source : 'minutes']) - GAP_MS;
-    for await (const fine of sampleLines(files, sources, { fromUnixMs, within: { ...within, fromUnixMs } })) {
+    for await (const fine of sampleLines(files, sources, { ...within, within })) {
       const count = sampleIn(fine.line)?.transitions ?? 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;

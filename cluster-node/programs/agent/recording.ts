@@ -1,7 +1,14 @@
 /** A page of a node's flight record. It comes from the files, so the node need not run. */
 import { uptime } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
 import { MAX_AGENT_LINE_BYTES } from '../../shared/contract/calls/agent.ts';
-import type { RecordedPeriod, RecordingPage, RecordingRequest, RecordSurvey, RunEnd } from '../../shared/contract/calls/recording.ts';
+import type {
+  RecordedPeriod,
+  RecordingPage,
+  RecordingRequest,
+  RecordSurvey,
+  RunEnd,
+} from '../../shared/contract/calls/recording.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
 import { readDiskExits } from '../../monitoring/recorder/disk-exits.ts';
 import { FileCache } from '../../monitoring/recorder/file-cache.ts';
@@ -34,7 +41,11 @@ const reads = new KeyedQueue();
 const CACHE_MS = 30_000;
 const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
 
+/** Reading produces much short-lived garbage, for which V8 would otherwise keep over 100 MB of the host's memory. */
+const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30'];
+
 function cacheOf({ dataDir }: NodeFolder): FileCache {
+  if (caches.size === 0) for (const flag of SMALL_HEAP) setFlagsFromString(flag);
   const entry = caches.get(dataDir) ?? {
     cache: new FileCache(recorderFolder(dataDir)),
     expiry: setTimeout(() => caches.delete(dataDir), CACHE_MS).unref(),

@@ -47,7 +47,9 @@ export const incidentCommands = [
       const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
       const all = await client.incidents.list();
       const incidents = all.filter((one) => !only || concerns(one, only.clusterId, only.nodes));
-      const unsearched = (await client.incidents.unsearched()).filter((one) => !only || one.clusterId === only.clusterId);
+      const unsearched = (await client.incidents.unsearched()).filter(
+        (one) => !only || one.clusterId === only.clusterId,
+      );
       const gaps = unsearched.map(({ clusterId, fromUnixMs, toUnixMs, text }) => {
         const name = fleet.clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
         return `  ${name}, ${formatTime(fromUnixMs)} to ${formatTime(toUnixMs)}: ${text}`;
@@ -55,7 +57,9 @@ export const incidentCommands = [
       printResult(given, { incidents, unsearched }, () =>
         paragraphs([
           table(incidents, incidentColumns) ??
-            (gaps.length === 0 ? 'No incidents are known.' : 'No incidents were found in the periods that could be searched.'),
+            (gaps.length === 0
+              ? 'No incidents are known.'
+              : 'No incidents were found in the periods that could be searched.'),
           gaps.length === 0 ? [] : ['Incidents may be missing from these periods:', ...gaps],
         ]),
       );

@@ -12,7 +12,7 @@ const TIMES_AT_MOST = 600;
 export async function caughtUpTimes(dataDir: string, generation: number, now = stampNow()): Promise<Times> {
   const tracks = ['seconds', 'tens'] as const;
   const lines = await Promise.all(
-    tracks.map((track) => Array.fromAsync(new RecordFiles(dataDir, { now }).lines(track, 0)).catch(() => [])),
+    tracks.map((track) => new RecordFiles(dataDir, { now }).linesAfter(track, 0).catch(() => [])),
   );
   return lines.flatMap((track) => newestIn(track, generation)).sort((a, b) => b.atUnixMs - a.atUnixMs);
 }

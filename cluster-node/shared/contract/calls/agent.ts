@@ -8,7 +8,13 @@ import { activeFaultSchema, faultLeaseSchema } from '../faults/fault.ts';
 import { packetAimSchema } from '../faults/fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
 import { hostAddressSchema } from '../cluster/node-config.ts';
-import { neighbourSchema, recordedPeriodSchema, recordingPageSchema, recordingRequestSchema, recordSurveySchema } from './recording.ts';
+import {
+  neighbourSchema,
+  recordedPeriodSchema,
+  recordingPageSchema,
+  recordingRequestSchema,
+  recordSurveySchema,
+} from './recording.ts';
 import { sampleSchema, serviceStateSchema } from './sample.ts';
 
 export const AGENT_PROTOCOL_VERSION = 1;

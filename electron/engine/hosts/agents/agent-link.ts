@@ -69,7 +69,13 @@ export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
 ]);
 
 /** These take as long as the host is slow. The agent ends them itself if its disk hangs. */
-const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>(['recording', 'recordSurvey', 'logPage', 'logTail', 'busiest']);
+const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>([
+  'recording',
+  'recordSurvey',
+  'logPage',
+  'logTail',
+  'busiest',
+]);
 
 interface Pending {
   readonly patience: Patience;

@@ -88,7 +88,11 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
 function narrowed(facts: Facts): Facts {
   const isNear = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
     atUnixMs >= facts.fromUnixMs - BEFORE_MS && atUnixMs - spanMs <= facts.toUnixMs + AFTER_MS;
-  const nodes = facts.nodes.map((node) => ({ ...node, samples: node.samples.filter(isNear), traffic: node.traffic?.filter(isNear) }));
+  const nodes = facts.nodes.map((node) => ({
+    ...node,
+    samples: node.samples.filter(isNear),
+    traffic: node.traffic?.filter(isNear),
+  }));
   return { ...facts, nodes };
 }
 

@@ -1,4 +1,5 @@
 /** Compresses a bundle while serializing it, so that its JSON is never in memory as a whole. */
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { type Bundle, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../../contract/bundle.ts';
@@ -22,7 +23,8 @@ export async function packBundle(bundle: Bundle): Promise<Buffer | null> {
     }
     yield chunk;
   }
-  const packed = Buffer.concat(await pipeline(chunks, createGzip(), (out: AsyncIterable<Buffer>) => Array.fromAsync(out)));
+  const gzip = createGzip();
+  const [packed] = await Promise.all([buffer(gzip), pipeline(chunks, gzip)]);
   return unpackedBytes > MAX_UNPACKED_BYTES || packed.length > MAX_PACKED_BYTES ? null : packed;
 }
 

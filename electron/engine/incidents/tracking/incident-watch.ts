@@ -132,7 +132,8 @@ export class IncidentWatch {
     sight.upToUnixMs = nowUnixMs;
     if (nowUnixMs < sight.dueAtUnixMs) return;
     sight.dueAtUnixMs = nowUnixMs + DUE_AFTER_MS;
-    if (sight.isCaughtUp) this.#progress(cluster).update({ upToUnixMs: nowUnixMs, usualMs: this.#trendOf(cluster).usualMs });
+    if (sight.isCaughtUp)
+      this.#progress(cluster).update({ upToUnixMs: nowUnixMs, usualMs: this.#trendOf(cluster).usualMs });
     const isRetryDue = nowUnixMs - (this.#searches.get(clusterId)?.atUnixMs ?? 0) > RETRY_AFTER_MS;
     if (!sight.isCaughtUp || (isRetryDue && this.#hasGaps(cluster))) void this.#replay(cluster);
   }
@@ -167,7 +168,12 @@ export class IncidentWatch {
     const progress = this.#progress(cluster);
     const { upToUnixMs, gaps } = progress.read();
     const period = { fromUnixMs: Math.max(upToUnixMs, cluster.createdAtUnixMs), toUnixMs: clock() - RECORDER_LAG_MS };
-    const gap = { ...period, reason: 'pending', text: 'The search has not finished yet.', notedAtUnixMs: clock() } as const;
+    const gap = {
+      ...period,
+      reason: 'pending',
+      text: 'The search has not finished yet.',
+      notedAtUnixMs: clock(),
+    } as const;
     if (period.fromUnixMs < period.toUnixMs) progress.update({ upToUnixMs: period.toUnixMs, gaps: [...gaps, gap] });
     if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= overlapOf(incidents.thresholds);
   }

@@ -65,7 +65,8 @@ export class RecordSearch {
     const { thresholds } = incidents;
     const overlapMs = 2 * overlapOf(thresholds);
     const period = {
-      fromUnixMs: gap.fromUnixMs - overlapMs < createdAtUnixMs + SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
+      fromUnixMs:
+        gap.fromUnixMs - overlapMs < createdAtUnixMs + SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
       toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - RECORDER_LAG_MS),
     };
     const surveys = await surveyRecords(this.#parts, clusterId, period);

@@ -40,12 +40,16 @@ export class SearchProgress {
 
   /** The gaps are newest first. */
   read(): Progress {
-    return this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema) ?? { upToUnixMs: 0, usualMs: null, gaps: [] };
+    return (
+      this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema) ?? { upToUnixMs: 0, usualMs: null, gaps: [] }
+    );
   }
 
   update(changes: Partial<Progress>): void {
     const progress = { ...this.read(), ...changes };
-    const current = progress.gaps.filter((gap) => !isFinal(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS);
+    const current = progress.gaps.filter(
+      (gap) => !isFinal(gap) || progress.upToUnixMs - gap.notedAtUnixMs < REPORTED_MS,
+    );
     const gaps = [...Map.groupBy(current, ({ reason, nodeId }) => `${reason} ${nodeId}`).values()]
       .flatMap((similar) => joined(similar))
       .sort((a, b) => b.toUnixMs - a.toUnixMs);

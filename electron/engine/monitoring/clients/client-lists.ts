@@ -139,10 +139,14 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
     return lacking(`${name} no longer has the lists of the beginning of this period.`);
   // Of old periods, lists are kept only around problems.
-  const listed = union(traffic.map(({ atUnixMs, spanMs }) => ({ fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs })), LIST_GAP_MS);
+  const listed = union(
+    traffic.map(({ atUnixMs, spanMs }) => ({ fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs })),
+    LIST_GAP_MS,
+  );
   const isListed = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
     listed.some((one) => one.fromUnixMs < atUnixMs + LIST_GAP_MS && one.toUnixMs > atUnixMs - spanMs - LIST_GAP_MS);
-  const isDue = ({ atUnixMs }: { atUnixMs: number }) => atUnixMs < Math.min(toUnixMs, recording.readAtUnixMs) - LIST_GAP_MS;
+  const isDue = ({ atUnixMs }: { atUnixMs: number }) =>
+    atUnixMs < Math.min(toUnixMs, recording.readAtUnixMs) - LIST_GAP_MS;
   if (samples.some((sample) => isDue(sample) && totalOf(callsIn(sample) ?? {}) > 0 && !isListed(sample)))
     return lacking(`${name} has the lists of only a part of this period.`);
   return { name, traffic, notKnown: [] };

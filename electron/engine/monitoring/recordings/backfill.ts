@@ -39,10 +39,17 @@ export async function fillPiece(parts: LiveContext, request: Request): Promise<v
   const { clusterId, fromUnixMs, toUnixMs, stepMs } = request;
   const isFine = stepMs === SECONDS.stepSeconds * 1000;
   const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
-  const nodes = await readRecordings(parts, { ...request, toUnixMs: toUnixMs + STAMP_MS, stepMs: isFine ? undefined : stepMs });
+  const nodes = await readRecordings(parts, {
+    ...request,
+    toUnixMs: toUnixMs + STAMP_MS,
+    stepMs: isFine ? undefined : stepMs,
+  });
   const worstService = isFine || !nodes.some(mayHideOutage) ? undefined : await worstServiceByStep(parts, request);
-  const frames = framesOf(cluster, nodes, { stepMs, worstService });
-  await parts.history.fill(frames.filter(({ atUnixMs }) => atUnixMs + stepMs > fromUnixMs && atUnixMs < toUnixMs));
+  function* frames() {
+    for (const frame of framesOf(cluster, nodes, { stepMs, worstService }))
+      if (frame.atUnixMs + stepMs > fromUnixMs && frame.atUnixMs < toUnixMs) yield frame;
+  }
+  await parts.history.fill(frames());
 }
 
 const mayHideOutage = ({ samples }: NodeRecording) => samples.some(({ transitions }) => transitions !== 0);

@@ -90,7 +90,9 @@ function coarseMomentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, s
 
 /** The index in `clientStates`, where lower is worse; NaN if it is unknown. */
 export function clientServiceIn({ rows }: Frame): number {
-  return rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('clientService')] ?? Number.NaN;
+  return (
+    rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('clientService')] ?? Number.NaN
+  );
 }
 
 /** If several samples fall on one step, the peak must be kept. */

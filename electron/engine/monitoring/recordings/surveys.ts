@@ -23,7 +23,15 @@ export function surveyRecords(parts: HostContext, clusterId: string, period: Per
 
 async function surveyNode(parts: HostContext, member: StoredMember, period: Period): Promise<NodeSurvey> {
   const { nodeId, name, hostId } = member;
-  const found: NodeSurvey = { nodeId, name, recorded: [], transitions: [], summarized: [], isOldAgent: false, problem: null };
+  const found: NodeSurvey = {
+    nodeId,
+    name,
+    recorded: [],
+    transitions: [],
+    summarized: [],
+    isOldAgent: false,
+    problem: null,
+  };
   try {
     const offsetMs = await clockOffsetMs(parts, hostId);
     const asked = { nodeId, ...shifted(period, offsetMs) };

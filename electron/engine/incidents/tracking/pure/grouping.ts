@@ -113,5 +113,18 @@ function longestOf(symptoms: readonly KeptSymptom[]): KeptSymptom {
 function symptomOf(kept: KeptSymptom) {
   const { key, kind, level, clusterId, hostId, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown } = kept;
   const { title, text } = endedAtUnixMs === null ? kept : (kept.past ?? kept);
-  return { key, kind, level, clusterId, hostId, title, text, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown, ...(kept.isApproximate && { isApproximate: true }) };
+  return {
+    key,
+    kind,
+    level,
+    clusterId,
+    hostId,
+    title,
+    text,
+    beganAtUnixMs,
+    seenAtUnixMs,
+    endedAtUnixMs,
+    isEndKnown,
+    ...(kept.isApproximate && { isApproximate: true }),
+  };
 }

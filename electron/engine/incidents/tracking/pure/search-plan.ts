@@ -29,7 +29,8 @@ const WINDOWS_PER_BATCH = 24;
 /** Oldest first, each at most an hour long. Between these windows, no node saw anything begin or end. */
 export function windowsOf({ period, surveys, createdAtUnixMs, thresholds, deadlines }: Search): Period[] {
   const isMoreSensitive =
-    thresholds.slowFactor < RECORDED_SLOW_COMMITS.slowFactor || thresholds.slowFloorMs < RECORDED_SLOW_COMMITS.slowFloorMs;
+    thresholds.slowFactor < RECORDED_SLOW_COMMITS.slowFactor ||
+    thresholds.slowFloorMs < RECORDED_SLOW_COMMITS.slowFloorMs;
   const tailMs = MINUTE_MS + 2 * thresholds.lastsSeconds * 1000;
   const wanted = [
     ...[period.fromUnixMs, ...deadlines].map((atUnixMs) => endingAt(atUnixMs, 0)),

@@ -14,7 +14,11 @@ export function union(periods: readonly Period[], gapMs = 0): Period[] {
 
 export function clipped<T extends Period>(periods: readonly T[], { fromUnixMs, toUnixMs }: Period): T[] {
   return periods
-    .map((one) => ({ ...one, fromUnixMs: Math.max(one.fromUnixMs, fromUnixMs), toUnixMs: Math.min(one.toUnixMs, toUnixMs) }))
+    .map((one) => ({
+      ...one,
+      fromUnixMs: Math.max(one.fromUnixMs, fromUnixMs),
+      toUnixMs: Math.min(one.toUnixMs, toUnixMs),
+    }))
     .filter((one) => one.fromUnixMs < one.toUnixMs);
 }
 

@@ -3,16 +3,16 @@ import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { clientStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
-import type { Incident } from '../../../electron/contract/incidents.ts';
-import { fillPiece, newestPiece } from '../../../electron/engine/monitoring/recordings/backfill.ts';
-import { clientServiceIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
-import { History } from '../../../electron/engine/monitoring/telemetry/history.ts';
-import type { Frame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
-import { AgedNode, startOf, THIRTEEN_MONTHS_MS } from '../../fixtures/aged/aged-node.ts';
-import { DAY_MS, SLOTS } from '../../fixtures/aged/calm-sample.ts';
-import { type ScriptedIncident, TEN_INCIDENTS } from '../../fixtures/aged/incidents.ts';
-import { searchingConsole } from '../../fixtures/aged/searching-console.ts';
+import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import type { Incident } from '../../../../electron/contract/incidents.ts';
+import { fillPiece, newestPiece } from '../../../../electron/engine/monitoring/recordings/backfill.ts';
+import { clientServiceIn } from '../../../../electron/engine/monitoring/recordings/frames.ts';
+import { History } from '../../../../electron/engine/monitoring/telemetry/history.ts';
+import type { Frame } from '../../../../electron/engine/monitoring/telemetry/rings/frame.ts';
+import { AgedNode, startOf, THIRTEEN_MONTHS_MS } from '../../../fixtures/aged/aged-node.ts';
+import { DAY_MS, SLOTS } from '../../../fixtures/aged/calm-sample.ts';
+import { type ScriptedIncident, TEN_INCIDENTS } from '../../../fixtures/aged/incidents.ts';
+import { searchingConsole } from '../../../fixtures/aged/searching-console.ts';
 
 const HOUR_MS = 3_600_000;
 const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
@@ -50,7 +50,9 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
       const [then, now] = [(await fresh.search())[0]!, found[at]!];
       const [before, after] = [await fresh.explain(then), await aged.explain(now)];
       expect.soft(after.causes.map(({ cause }) => cause)).toContain(script.cause);
-      expect.soft([now.title, after.report?.cause, now.isApproximate]).toEqual([then.title, before.report?.cause, undefined]);
+      expect
+        .soft([now.title, after.report?.cause, now.isApproximate])
+        .toEqual([then.title, before.report?.cause, undefined]);
       expect.soft(Math.abs(lengthOf(now) - lengthOf(then)), script.cause).toBeLessThanOrEqual(1000);
       expect.soft(Math.abs(lengthOf(now) - script.seconds * 1000), script.cause).toBeLessThanOrEqual(2000);
     }
@@ -85,6 +87,8 @@ describe('the search', { timeout: 60_000 }, () => {
     await console.search();
     expect(console.gaps()).toMatchObject([
       { reason: 'summarized', fromUnixMs: nowUnixMs - 3 * HOUR_MS, toUnixMs: nowUnixMs - 2 * HOUR_MS },
+      // The first start of the nodes.
+      { reason: 'summarized', fromUnixMs: nowUnixMs - 5 * HOUR_MS, toUnixMs: nowUnixMs - 4 * HOUR_MS },
       { reason: 'noRecord', fromUnixMs: nowUnixMs - DAY_MS, toUnixMs: nowUnixMs - 5 * HOUR_MS },
     ]);
   });

@@ -1,0 +1,51 @@
+/** The recorder of 0.4.0 writes a flight record. This release reads all of it, continues it, and finds its incidents. */
+import { globSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { readRecording } from '../../../../cluster-node/monitoring/recorder/read.ts';
+import type { Recorder } from '../../../../cluster-node/monitoring/recorder/recorder.ts';
+import { AgedNode } from '../../../fixtures/aged/aged-node.ts';
+import { SLOTS } from '../../../fixtures/aged/calm-sample.ts';
+import { TEN_INCIDENTS } from '../../../fixtures/aged/incidents.ts';
+import { searchingConsole } from '../../../fixtures/aged/searching-console.ts';
+import { COMMIT_OF, releasedBundle } from '../../../fixtures/released-bundle.ts';
+
+const MINUTE_MS = 60_000;
+const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
+
+it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, async () => {
+  const source = join(dirname(releasedBundle(COMMIT_OF['0.4.0'])), 'cluster-node/recorder');
+  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof Recorder };
+  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
+  const incidents = TEN_INCIDENTS.slice(0, 4).map((one, at) => ({ ...one, seconds: 25, hoursAgo: 0.2 + at * 0.4 }));
+  const life = { createdAtUnixMs: nowUnixMs - 100 * MINUTE_MS, nowUnixMs, incidents, fillsTiers: true };
+  const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
+  const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'released-record-')));
+  for (const [at, dataDir] of dataDirs.entries()) {
+    await new AgedNode(dataDir, at + 1, { ...life, recorderClass: writer.Recorder }).runUntil(nowUnixMs);
+    // Only ten-second samples are left of the oldest incident.
+    for (const file of globSync(join(dataDir, 'recorder/seconds-0000000[12].jsonl'))) rmSync(file);
+    const before = await reader.readRecording(dataDir, whole);
+    expect(before.samples.length).toBeGreaterThan(2000);
+    expect(await readRecording(dataDir, whole)).toEqual(before);
+  }
+  const search = async () =>
+    (await searchingConsole(dataDirs, life).search()).map(({ kind, isApproximate = false }) => [kind, isApproximate]);
+  const expected = [
+    ['slowCommits', false],
+    ['writesStopped', false],
+    ['nodeDown', false],
+    ['writesStopped', true],
+  ];
+  expect(await search()).toEqual(expected);
+
+  for (const [at, dataDir] of dataDirs.entries()) {
+    const { samples } = await readRecording(dataDir, whole);
+    await new AgedNode(dataDir, at + 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
+    // After a downgrade, 0.4.0 reads the continued record too.
+    for (const read of [readRecording, reader.readRecording])
+      expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
+  }
+  expect(await search()).toEqual(expected);
+});
