@@ -86,6 +86,7 @@ export class Recorder {
     const stamp = this.#now();
     const anomalies = this.#detector.takeSample(measured, stamp.unixMs);
     const sample = { ...measured, transitions: Number(hasTransition(anomalies)) };
+    this.#rollups.closeBefore(stamp, sample);
     this.#add('seconds', pack(sample), stamp);
     this.#details.note(anomalies);
     this.#rollups.add('seconds', stamp, sample);

@@ -20,12 +20,18 @@ export class Rollups {
 
   /** Takes samples in the order of time. */
   add(tier: Exclude<Tier, 'hours'>, stamp: Stamp, sample: Measurement): void {
-    const last = this.#last;
-    const beganUnixMs = Math.max(stamp.unixMs - sample.spanMs, Math.min(stamp.unixMs, last?.unixMs ?? 0));
-    if (last !== null) this.#closeBetween(last, beganUnixMs);
+    const beganUnixMs = this.closeBefore(stamp, sample);
     this.#parts[nextTier[tier]].push(sample);
     this.#closeBetween(stamp, beganUnixMs);
     this.#last = stamp;
+  }
+
+  /** Ends the coarse samples whose time ran out while the node was down. Returns when the given sample began. */
+  closeBefore(stamp: Stamp, { spanMs }: Measurement): number {
+    const last = this.#last;
+    const beganUnixMs = Math.max(stamp.unixMs - spanMs, Math.min(stamp.unixMs, last?.unixMs ?? 0));
+    if (last !== null) this.#closeBetween(last, beganUnixMs);
+    return beganUnixMs;
   }
 
   /** Ends the sample of each tier that has a boundary between the two times. */

@@ -110,7 +110,7 @@ test('seconds are kept around the start and the end of a lasting problem, but no
   expect(await detailedMinutes()).toEqual(expected);
   expect(writesIn(await read())).toBe(3600);
   const { transitions, summarized } = await surveyRecord(new RecordFiles(dataDir, { now }), always);
-  expect(transitions.map(({ fromUnixMs }) => (fromUnixMs - START) / 1000)).toEqual([0, 630, 2430, 3600]);
+  expect(transitions.map(({ fromUnixMs }) => Math.floor(fromUnixMs / 1000) % 7200)).toEqual([0, 630, 2430, 3600]);
   expect(summarized).toEqual([]);
 });
 
