@@ -25,7 +25,7 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
   for (const [at, dataDir] of dataDirs.entries()) {
     await new AgedNode(dataDir, at + 1, { ...life, recorderClass: writer.Recorder }).runUntil(nowUnixMs);
     // Only ten-second samples are left of the oldest incident.
-    for (const file of globSync(join(dataDir, 'recorder/seconds-0000000[12].jsonl'))) rmSync(file);
+    for (const file of globSync(join(dataDir, 'recorder/seconds-00000001.jsonl'))) rmSync(file);
     const before = await reader.readRecording(dataDir, whole);
     expect(before.samples.length).toBeGreaterThan(2000);
     expect(await readRecording(dataDir, whole)).toEqual(before);
