@@ -1,33 +1,34 @@
 /** Reads the recorder's files. It remembers which time each file covers, and the lines of the last files that it read. */
-import { open, readFile, stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import {
   FILE_BYTES,
   fileNumbers,
   filePath,
+  hasStamp,
   type Stamp,
-  type StampedLine,
   stampOf,
   type Track,
   unlessMissing,
 } from './format.ts';
 
-const CACHED_FILES = 12;
+const CACHED_FILES = 8;
 /** Enough for the last line of most files. */
 const TAIL_BYTES = 32 * 1024;
 const STAMP_BYTES = 64;
 
 export interface TrackFile {
-  readonly track: Track;
   readonly path: string;
   /** Changes when the content may have changed. */
   readonly version: string;
 }
 
-/** Its methods throw the system's error. */
+/** Its methods throw the system's error. Call them one at a time, because they share a buffer. */
 export class FileCache {
   readonly #folder: string;
   readonly #edges = new Map<string, { readonly version: string; readonly stamps: readonly Stamp[] }>();
-  readonly #lines = new Map<string, { readonly version: string; readonly lines: readonly StampedLine[] }>();
+  readonly #lines = new Map<string, { readonly version: string; readonly lines: readonly string[] }>();
+  /** No node writes a file that fills it. */
+  readonly #buffer = Buffer.allocUnsafe(2 * FILE_BYTES);
   #folderVersion = '';
 
   constructor(folder: string) {
@@ -43,37 +44,29 @@ export class FileCache {
     // Only the newest file of a track grows.
     const newest = paths.pop();
     if (newest === undefined) return [];
-    const complete = paths.map((path) => ({ track, path, version: folderVersion }));
-    return [...complete, { track, path: newest, version: await versionOf(newest) }];
+    const complete = paths.map((path) => ({ path, version: folderVersion }));
+    return [...complete, { path: newest, version: await versionOf(newest) }];
   }
 
   /** The first and the last stamp of each boot in the file. Usually this reads only the ends of the file. */
   async edges(file: TrackFile): Promise<readonly Stamp[]> {
     const known = this.#edges.get(file.path);
     if (known?.version === file.version) return known.stamps;
-    const [first, last] = await outerStamps(file.path);
+    const [first, last] = await outerStamps(file.path, this.#buffer);
     const stamps =
       first && first.bootId === last?.bootId
         ? [first, last]
         : (await this.lines(file))
-            .filter(({ stamp }, at, all) =>
-              [all[at - 1], all[at + 1]].some((one) => one?.stamp.bootId !== stamp.bootId),
-            )
-            .map(({ stamp }) => stamp);
+            .flatMap((text) => stampOf(text) ?? [])
+            .filter(({ bootId }, at, all) => all[at - 1]?.bootId !== bootId || all[at + 1]?.bootId !== bootId);
     this.#edges.set(file.path, { version: file.version, stamps });
     return stamps;
   }
 
-  /** Leaves out repeated lines, which a failed write produces. */
-  async lines({ track, path, version }: TrackFile): Promise<readonly StampedLine[]> {
+  async lines({ path, version }: TrackFile): Promise<readonly string[]> {
     let cached = this.#lines.get(path);
-    if (cached?.version !== version) {
-      const lines = [...new Set((await textOf(path)).split('\n'))].flatMap((text) => {
-        const stamp = stampOf(text);
-        return stamp === null ? [] : { track, stamp, text };
-      });
-      cached = { version, lines };
-    }
+    if (cached?.version !== version)
+      cached = { version, lines: (await textOf(path, this.#buffer)).split('\n').filter(hasStamp) };
     this.#lines.delete(path);
     this.#lines.set(path, cached);
     for (const oldest of [...this.#lines.keys()].slice(0, -CACHED_FILES)) this.#lines.delete(oldest);
@@ -82,17 +75,21 @@ export class FileCache {
 }
 
 /** The stamps of the first and the last line. null: the line is damaged or very long, or the file is gone. */
-export async function outerStamps(path: string): Promise<[Stamp | null, Stamp | null]> {
+export async function outerStamps(
+  path: string,
+  buffer = Buffer.allocUnsafe(TAIL_BYTES),
+): Promise<[Stamp | null, Stamp | null]> {
   const file = await open(path).catch(unlessMissing);
   if (file === null) return [null, null];
   try {
     const read = async (position: number, length: number) => {
-      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
+      const { bytesRead } = await file.read(buffer, 0, length, position);
       return buffer.subarray(0, bytesRead);
     };
     const stampAt = (bytes: Buffer, at: number) => stampOf(bytes.toString('latin1', at, at + STAMP_BYTES));
+    const first = stampAt(await read(0, STAMP_BYTES), 1);
     const tail = await read(Math.max(0, (await file.stat()).size - TAIL_BYTES), TAIL_BYTES);
-    return [stampAt(await read(0, STAMP_BYTES), 1), stampAt(tail, tail.lastIndexOf('\n') + 1)];
+    return [first, stampAt(tail, tail.lastIndexOf('\n') + 1)];
   } finally {
     await file.close();
   }
@@ -104,8 +101,9 @@ async function versionOf(path: string): Promise<string> {
 }
 
 /** Empty if the node has just deleted the file, or if it is larger than any that a node writes. */
-async function textOf(path: string): Promise<string> {
-  const found = await stat(path).catch(unlessMissing);
-  if (found === null || found.size > 2 * FILE_BYTES) return '';
-  return (await readFile(path, 'utf8').catch(unlessMissing)) ?? '';
+async function textOf(path: string, buffer: Buffer): Promise<string> {
+  const file = await open(path).catch(unlessMissing);
+  if (file === null) return '';
+  const { bytesRead } = await file.read(buffer, 0, buffer.length, 0).finally(() => file.close());
+  return bytesRead === buffer.length ? '' : buffer.toString('utf8', 0, bytesRead);
 }

@@ -67,9 +67,12 @@ export function lineOf(stamp: Stamp, content: unknown): string {
   return `\n${JSON.stringify([stamp.unixMs, stamp.bootId, stamp.uptimeMs, content])}`;
 }
 
+const STAMP = /^\[(\d{1,15}),"(\w*)",(\d{1,15}),/;
+export const hasStamp = (line: string) => STAMP.test(line);
+
 /** Reads only the beginning of the line. null: it is damaged. */
 export function stampOf(line: string): Stamp | null {
-  const found = /^\[(\d{1,15}),"(\w*)",(\d{1,15}),/.exec(line);
+  const found = STAMP.exec(line);
   return found && { unixMs: Number(found[1]), bootId: found[2] ?? '', uptimeMs: Number(found[3]) };
 }
 

@@ -22,8 +22,8 @@ export async function readLastRun(
   { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
 ): Promise<RunEnd | null> {
   const files = new RecordFiles(dataDir, { now });
-  const seconds = (await files.newest('seconds')).slice(-LAST_LINES);
-  const eventLines = (await files.newest('events')).slice(-LAST_LINES);
+  const seconds = await files.newest('seconds', LAST_LINES);
+  const eventLines = await files.newest('events', LAST_LINES);
   const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);
   if (last === undefined) return null;
   const agoMs = Math.max(0, now.unixMs - last.atUnixMs);

@@ -1,15 +1,16 @@
 /** Streams the samples of a period at the requested resolution. */
 import {
   pack,
-  type RecordedSample,
+  type Packed,
   type RecordingPage,
   type RecordingRequest,
+  unpack,
 } from '../../shared/contract/calls/recording.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
 import { combine } from './combine.ts';
 import { isDetailTrack, STEP_MS } from './format.ts';
 import { type SampleSource, sampleLines } from './merge-tracks.ts';
-import { packedIn, type RecordFiles, sampleIn } from './record-files.ts';
+import { packedIn, type RecordFiles, transitionsIn } from './record-files.ts';
 
 /** Part of a page. `length` is its approximate size in characters. */
 export interface Item<T> {
@@ -37,25 +38,25 @@ async function* combinedSamples(files: RecordFiles, request: RecordingRequest & 
   const { toUnixMs, stepMs, withDetail } = request;
   const detector = new AnomalyDetector();
   let detailUpTo = 0;
-  let group: { step: number; atUnixMs: number; length: number; parts: RecordedSample[] } | undefined;
+  let group: { step: number; atUnixMs: number; length: number; parts: Packed[] } | undefined;
   const itemOf = ({ atUnixMs, length, parts }: NonNullable<typeof group>): SampleItem => ({
     atUnixMs,
     length,
-    value: [atUnixMs, pack(combine(parts))],
+    value: [atUnixMs, (parts.length === 1 && parts[0]) || pack(combine(parts.map((part) => unpack(atUnixMs, part))))],
   });
   for await (const { line, source } of sampleLines(files, sourcesFor(request), request)) {
-    const sample = sampleIn(line);
-    if (sample === undefined) continue;
-    const { atUnixMs } = sample;
-    if (withDetail && (sample.transitions ?? hasTransition(detector.takeSample(sample, atUnixMs))))
+    const packed = packedIn(line);
+    if (packed === undefined) continue;
+    const { atUnixMs } = line;
+    if (withDetail && (transitionsIn(packed) ?? hasTransition(detector.takeSample(unpack(atUnixMs, packed), atUnixMs))))
       detailUpTo = atUnixMs + DETAIL_AFTER_MS;
     const staysApart = atUnixMs > toUnixMs || atUnixMs <= detailUpTo || isDetailTrack(source);
-    const step = staysApart ? Number.NaN : stepOf(sample, stepMs);
+    const step = staysApart ? Number.NaN : stepOf({ atUnixMs, spanMs: packed[0] }, stepMs);
     if (group?.step !== step) {
       if (group) yield itemOf(group);
       group = { step, atUnixMs, length: line.text.length, parts: [] };
     }
-    group.parts.push(sample);
+    group.parts.push(packed);
     group.atUnixMs = atUnixMs;
     if (atUnixMs > toUnixMs) break;
   }

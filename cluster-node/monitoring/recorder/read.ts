@@ -39,7 +39,9 @@ export async function readRecording(
     return taken;
   };
   const events = await take(readEvents(files, page), pageLength / 3);
-  let samples = request.withoutSamples ? [] : await take(readSamples(files, page), pageLength);
+  // Combined traffic fills its part of the page first. Samples beyond that point would be read in vain.
+  const samplesLength = request.withTraffic && request.stepMs ? pageLength / 8 : pageLength;
+  let samples = request.withoutSamples ? [] : await take(readSamples(files, page), samplesLength);
   const samplesUpTo = page.toUnixMs;
   const traffic = request.withTraffic ? await take(readTraffic(files, page, samples), pageLength / 3) : [];
   // A combined sample must not reach across the end of the page.

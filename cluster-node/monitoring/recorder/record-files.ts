@@ -1,5 +1,6 @@
 /** The lines of a flight record on the reader's clock. Use one instance for each request. The node need not be running. */
 import {
+  nodeFigures,
   type Packed,
   packedSchema,
   type RecordedEvent,
@@ -18,6 +19,7 @@ import {
   type Stamp,
   type StampedLine,
   stampNow,
+  stampOf,
   type Track,
 } from './format.ts';
 
@@ -28,8 +30,9 @@ export interface Line extends StampedLine {
 
 interface DatedFile extends TrackFile {
   readonly fromUnixMs: number;
-  /** The last stamp, with its time on the reader's clock. */
-  readonly end: Stamp;
+  readonly toUnixMs: number;
+  /** By boot id: puts a stamp of that boot on the reader's clock. */
+  readonly clocks: ReadonlyMap<string, ReturnType<typeof dater>>;
 }
 
 interface TrackIndex {
@@ -49,7 +52,6 @@ export class RecordFiles {
   readonly #now: Stamp;
   readonly #cache: FileCache;
   readonly #indexes = new Map<Track, TrackIndex>();
-  readonly #lastRead = new Map<Track, { readonly file: DatedFile; readonly lines: readonly Line[] }>();
 
   constructor(
     dataDir: string,
@@ -61,25 +63,32 @@ export class RecordFiles {
 
   /** The time of the track's last line; -Infinity if it has none. */
   async endOf(track: Track): Promise<number> {
-    return (await this.#filesFrom(track, Infinity))[0]?.end.unixMs ?? -Infinity;
+    return (await this.#filesFrom(track, Infinity))[0]?.toUnixMs ?? -Infinity;
   }
 
-  /** The lines of the track's newest file. */
-  async newest(track: Track): Promise<readonly Line[]> {
+  /** The last lines of the track's newest file. */
+  async newest(track: Track, count: number): Promise<readonly Line[]> {
     const [file] = await this.#filesFrom(track, Infinity);
-    return file === undefined ? [] : this.#read(file);
+    if (file === undefined) return [];
+    return (await this.#cache.lines(file)).slice(-count).flatMap((text) => lineIn(track, file, text) ?? []);
   }
 
   /** In the order of writing, beginning with the last line before `fromUnixMs`. */
   async *lines(track: Track, fromUnixMs: number): AsyncGenerator<Line, undefined> {
-    let before: readonly Line[] = [];
+    let before: readonly string[] = [];
+    let latestUnixMs = -Infinity;
     for (const file of await this.#filesFrom(track, fromUnixMs)) {
-      const lines = await this.#read(file);
-      const endUnixMs = before.at(-1)?.atUnixMs ?? -Infinity;
-      const first = lines.findIndex(({ atUnixMs }) => atUnixMs >= fromUnixMs);
-      for (const line of lines.slice(first === -1 ? -1 : Math.max(0, first - 1)))
-        if (line.atUnixMs > endUnixMs || !before.some(({ text }) => text === line.text)) yield line;
-      before = lines;
+      const texts = await this.#cache.lines(file);
+      const first = lastIndexWhere(texts, (text) => (lineIn(track, file, text)?.atUnixMs ?? Infinity) < fromUnixMs);
+      for (let at = first; at < texts.length; at++) {
+        const line = lineIn(track, file, texts[at] ?? '');
+        if (line === null) continue;
+        // After a failed write, the recorder writes the same lines again.
+        if (line.atUnixMs <= latestUnixMs && (texts.indexOf(line.text) < at || before.includes(line.text))) continue;
+        latestUnixMs = Math.max(latestUnixMs, line.atUnixMs);
+        yield line;
+      }
+      before = texts;
     }
   }
 
@@ -97,14 +106,6 @@ export class RecordFiles {
     }
   }
 
-  async #read(file: DatedFile): Promise<readonly Line[]> {
-    const last = this.#lastRead.get(file.track);
-    if (last?.file === file) return last.lines;
-    const lines = dated(await this.#cache.lines(file), file.end);
-    this.#lastRead.set(file.track, { file, lines });
-    return lines;
-  }
-
   /** Oldest first, from the last file that begins before `fromUnixMs`. A file is dated by the files after it. */
   async #filesFrom(track: Track, fromUnixMs: number): Promise<DatedFile[]> {
     const index = this.#indexes.get(track) ?? {
@@ -118,10 +119,27 @@ export class RecordFiles {
       if (file === undefined) return [...index.dated];
       const edges = (await this.#cache.edges(file)).toReversed().map((one) => ({ ...one, unixMs: index.timeOf(one) }));
       const [end, first] = [edges[0], edges.at(-1)];
-      if (end && first) index.dated.unshift({ ...file, fromUnixMs: first.unixMs, end });
+      const clocks = new Map(edges.toReversed().map((stamp) => [stamp.bootId, dater(stamp)]));
+      if (end && first) index.dated.unshift({ ...file, fromUnixMs: first.unixMs, toUnixMs: end.unixMs, clocks });
     }
     return index.dated.slice(index.dated.findLastIndex((file) => file.fromUnixMs < fromUnixMs));
   }
+}
+
+function lineIn(track: Track, { clocks }: DatedFile, text: string): Line | null {
+  const stamp = stampOf(text);
+  return stamp && { track, stamp, text, atUnixMs: clocks.get(stamp.bootId)?.(stamp) ?? stamp.unixMs };
+}
+
+/** A binary search for the end of the prefix for which `holds` is true. 0 if that prefix is empty. */
+function lastIndexWhere(sorted: readonly string[], holds: (text: string) => boolean): number {
+  let [low, high] = [0, sorted.length - 1];
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2);
+    if (holds(sorted[middle] ?? '')) low = middle;
+    else high = middle - 1;
+  }
+  return low;
 }
 
 function dated(lines: readonly StampedLine[], end: Stamp): Line[] {
@@ -131,6 +149,11 @@ function dated(lines: readonly StampedLine[], end: Stamp): Line[] {
     .map(({ track, stamp, text }) => ({ track, stamp, text, atUnixMs: timeOf(stamp) }))
     .reverse();
 }
+
+const TRANSITIONS = Object.keys(nodeFigures).indexOf('transitions');
+
+/** Much cheaper than unpacking the sample. null: it is of 0.4.0 or earlier. */
+export const transitionsIn = ([, values]: Packed) => values[TRANSITIONS] ?? null;
 
 const eventSchema = recordedEventFields.omit({ atUnixMs: true });
 const listsSchema = trafficSchema.omit({ atUnixMs: true });

@@ -1,8 +1,13 @@
 /** Finds the parts of a record that may hold an incident. It reads finer tiers only where a coarse sample has transitions. */
-import { MAX_SURVEY_PERIODS, type RecordedPeriod, type RecordSurvey } from '../../shared/contract/calls/recording.ts';
+import {
+  MAX_SURVEY_PERIODS,
+  type RecordedPeriod,
+  type RecordSurvey,
+  unpack,
+} from '../../shared/contract/calls/recording.ts';
 import { AnomalyDetector, hasTransition } from './anomalies.ts';
 import { linesWithSaved, sampleLines } from './merge-tracks.ts';
-import { eventIn, type RecordFiles, sampleIn } from './record-files.ts';
+import { eventIn, packedIn, type RecordFiles, transitionsIn } from './record-files.ts';
 
 /** A longer time between two samples is a gap in the record. */
 const GAP_MS = 15_000;
@@ -38,11 +43,12 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
       found.nextUnixMs = line.atUnixMs;
       return;
     }
-    const sample = sampleIn(line);
-    if (sample === undefined) continue;
+    const packed = packedIn(line);
+    if (packed === undefined) continue;
     const within = { fromUnixMs: beganUnixMs, toUnixMs: line.atUnixMs };
     append(found.recorded, within);
-    let transitions = sample.transitions ?? Number(hasTransition(detector.takeSample(sample, line.atUnixMs)));
+    let transitions =
+      transitionsIn(packed) ?? Number(hasTransition(detector.takeSample(unpack(line.atUnixMs, packed), line.atUnixMs)));
     if (transitions === 0) continue;
     if (source === 'tens' || source === 'seconds') {
       appendEnds(found.transitions, within);
@@ -50,7 +56,8 @@ async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: 
     }
     const sources = ['tens', 'failures', 'slowdowns', 'seconds'] as const;
     for await (const fine of sampleLines(files, sources, { ...within, within })) {
-      const count = sampleIn(fine.line)?.transitions ?? 1;
+      const finePacked = packedIn(fine.line);
+      const count = (finePacked && transitionsIn(finePacked)) ?? 1;
       if (count > 0) appendEnds(found.transitions, { fromUnixMs: fine.beganUnixMs, toUnixMs: fine.line.atUnixMs });
       transitions -= count;
       samplesRead += 1;

@@ -203,7 +203,8 @@ const blankPeer = { memberSlot: 0, ...mapFigures(peerFigures, () => null) };
 
 export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): RecordedSample {
   const sample: RecordedSample = { ...blankSample, atUnixMs, spanMs };
-  for (const [at, name] of nodeNames.entries()) sample[name] = values[at] ?? null;
+  let position = 0;
+  for (const name of nodeNames) sample[name] = values[position++] ?? null;
   sample.peers = peers.map(([memberSlot, own]) => {
     const peer: RecordedSample['peers'][number] = { ...blankPeer, memberSlot };
     for (const [at, name] of peerNames.entries()) peer[name] = own[at] ?? null;

@@ -64,6 +64,8 @@ export class IncidentWatch {
     await Promise.all(
       behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
     );
+    // The watch may have started a search of the last seconds meanwhile.
+    for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;
     if (behind.length > 0 && !this.#stopping.signal.aborted) this.#look();
   }
 
