@@ -4,6 +4,7 @@
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   node       three nodes beside three of etcd
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
+ *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
  *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
@@ -46,6 +47,7 @@ const suites: Readonly<Record<string, Suite>> = {
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
   clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
+  neighbours: { load: async () => (await import('./neighbours/suite.ts')).benchNeighbours, file: 'neighbours/suite.ts' },
   'lost-majority': {
     load: async () => (await import('./lost-majority.ts')).benchLostMajority,
     file: 'lost-majority.ts',

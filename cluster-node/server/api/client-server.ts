@@ -156,7 +156,7 @@ export function createClientServer(
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
       ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
-      ...keepAliveMethods(port),
+      ...keepAliveMethods(port, (client) => !sharing.limits.admits(client)),
       ...lockMethods(port, bounds.maxRequestBytes),
     ]),
   });
@@ -169,6 +169,7 @@ export function createClientServer(
   const connections = new Set<Http2Connection>();
   const { meter } = port;
   const countOn = countCalls(meter, methods);
+  meter.queuedRequests = () => sharing.queuedRequests;
   meter.holdings = () => sumHoldings([...accounts.holdings(), ...sharing.leases.holdings()]);
   /** null: the connection is closed. */
   const partsOf = (socket: Socket) => {

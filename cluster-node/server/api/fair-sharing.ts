@@ -1,6 +1,6 @@
 /**
  * Decides before every method whether a request runs now, waits, or is refused, for gRPC and the gateway alike.
- * Consoles, probes and lease renewals always run at once.
+ * Consoles, probes and lease renewals are never queued or refused.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConsole } from '../../shared/contract/clients/client-calls.ts';
@@ -64,6 +64,10 @@ export class FairSharing {
       reads: new RequestLane({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
       writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 1 }),
     };
+  }
+
+  get queuedRequests(): number {
+    return this.#lanes.reads.queued + this.#lanes.writes.queued;
   }
 
   /** Call it about twice a second, and send the result to the peers. */

@@ -3,6 +3,7 @@
  * clients are built on it.
  */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { checkOperation } from '../../kv/check.ts';
@@ -17,6 +18,7 @@ import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
 import { settled } from './settled.ts';
 import { proposePermitted } from './propose-permitted.ts';
+import type { Client } from '../../shared/contract/clients/client-calls.ts';
 
 /** Approximate overhead per key in an answer, including the memory needed to build it. */
 const KEY_OVERHEAD_BYTES = 128;
@@ -99,12 +101,12 @@ function randomId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }
 
-export function keepAliveMethods(port: NodePort): [string, ConversationMethod][] {
+export function keepAliveMethods(port: NodePort, isOverLimit: KeepAliveParts['isOverLimit'] = () => false): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const patient = new LeaseRenewals(port);
   const impatient = new LeaseRenewals(port, { isPatient: false });
   const keepAlive: ConversationMethod = (speaker) =>
-    new KeepAliveStream({ port, speaker, headers, renewals: speaker.caller.isPatient ? patient : impatient });
+    new KeepAliveStream({ port, speaker, headers, isOverLimit, renewals: speaker.caller.isPatient ? patient : impatient });
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
@@ -113,10 +115,14 @@ interface KeepAliveParts {
   readonly speaker: Speaker;
   readonly headers: Headers;
   readonly renewals: LeaseRenewals;
+  /** Counts a renewal against the operator's limits. */
+  readonly isOverLimit: (client: Client) => boolean;
 }
 
 /** Approximate memory of a renewal in progress. */
 const RENEWAL_BYTES = 512;
+/** A renewal over a limit waits for a tenth of its lease's time to live, and at most this long. */
+const MAX_RENEWAL_DELAY_MS = 500;
 
 class KeepAliveStream implements Conversation {
   readonly #parts: KeepAliveParts;
@@ -135,8 +141,11 @@ class KeepAliveStream implements Conversation {
     noteLeaseClient(port, ID, speaker.counted.who.client);
     this.#underWay += 1;
     const askedAtMs = performance.now();
-    void renewals
-      .renew(ID)
+    // A limit slows down a client that renews in a loop, but costs it no lease.
+    const renewed = this.#parts.isOverLimit(speaker.counted.who.client)
+      ? sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1))).then(() => renewals.renew(ID))
+      : renewals.renew(ID);
+    void renewed
       .catch(explain)
       .then(
         ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),

@@ -54,6 +54,10 @@ export class RequestLane {
     this.#limit = options.minSeats;
   }
 
+  get queued(): number {
+    return this.#queue.size;
+  }
+
   /** The fast path for a client that is alone. If it returns true, call `leave` later; otherwise use `submit`. */
   enter(seats: number, nowMs: number): boolean {
     if (this.#queue.size > 0 || this.#seats >= MAX_SEATS || this.#options.isContended(nowMs)) return false;

@@ -146,7 +146,7 @@ export class ClientPort implements NodePort {
   /** For one sample of the flight record. */
   takeFigures() {
     return {
-      pendingRequests: this.#parts.pending.size,
+      pendingRequests: this.#parts.pending.size + this.meter.queuedRequests(),
       watchers: this.watches.size,
       generation: this.generation,
       caughtUpAtUnixMs: this.#caughtUp.take(),

@@ -157,7 +157,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     guardsStops: true,
     queues: {
       undecidedSlots: core.undecidedSlots,
-      pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls),
+      pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls) + meters.tally.clients.queuedRequests(),
       unsyncedRecords: storage.unsyncedRecords,
     },
     dataBytes: storage.dataBytes,

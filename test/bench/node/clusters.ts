@@ -61,6 +61,9 @@ export interface BenchCluster {
   close(): Promise<void>;
 }
 
+/** Its clients' certificates can be issued by `authority`. */
+export type SignedCluster = BenchCluster & { readonly authority: KeyPair };
+
 interface ClusterOptions {
   /** Clients use mutual TLS. */
   readonly hasClientTls?: boolean;
@@ -77,7 +80,7 @@ interface SynodOptions extends ClusterOptions {
 export async function startSynodCluster(
   size = SIZE,
   { hasClientTls, bundle, isRecording, hasStore }: SynodOptions = {},
-): Promise<BenchCluster> {
+): Promise<SignedCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
   for (const node of cluster.nodes) {
@@ -92,7 +95,7 @@ export async function startSynodCluster(
   const clientFiles = hasClientTls ? await writeClientFiles(cluster.root, cluster.authority) : null;
   const nodes = cluster.nodes.map((node) => synodNode(node, clientFiles, bundle));
   const transfer = (from: BenchNode, to: BenchNode) => transferSynod(cluster, { from, to });
-  return led({ name: 'synod', nodes, transfer, close: () => cluster.close() });
+  return led({ name: 'synod', nodes, authority: cluster.authority, transfer, close: () => cluster.close() });
 }
 
 function giveStore({ root, nodes }: TestCluster): void {
@@ -103,7 +106,7 @@ function giveStore({ root, nodes }: TestCluster): void {
 }
 
 /** The cluster once it has a leader. One that finds none is ended: nobody else could. */
-async function led(cluster: BenchCluster): Promise<BenchCluster> {
+async function led<Cluster extends BenchCluster>(cluster: Cluster): Promise<Cluster> {
   try {
     await leaderOf(cluster, FIRST_LEADER_MS);
     return cluster;
@@ -147,7 +150,7 @@ async function transferSynod(cluster: TestCluster, { from, to }: { from: BenchNo
 }
 
 /** Rejects when the data would not be on a disk. */
-export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<BenchCluster> {
+export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<SignedCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
@@ -173,7 +176,7 @@ export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOpt
     await Promise.all(nodes.map((node) => node.kill()));
     rmSync(root, { recursive: true, force: true });
   };
-  return led({ name: 'etcd', nodes, transfer: transferEtcd, close });
+  return led({ name: 'etcd', nodes, authority, transfer: transferEtcd, close });
 }
 
 function etcdArgs(of: {

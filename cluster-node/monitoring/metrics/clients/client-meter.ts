@@ -51,6 +51,8 @@ export class ClientMeter implements CallSink {
   connections = 0;
   /** What clients hold now. The server sets it. */
   holdings: () => Holding[] = () => [];
+  /** The requests that wait for their client's turn. The server sets it. */
+  queuedRequests = () => 0;
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly #total = new UsageCounter();

@@ -1,0 +1,185 @@
+// One of two applications that share a cluster: neighbours CA CERT KEY ROLE ENDPOINT...
+//
+// A role prints "ready", works until its input ends, and prints its figures in JSON.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"sort"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
+	"go.etcd.io/etcd/pkg/transport"
+)
+
+const (
+	password      = "only-here"
+	listedKeys    = 1000
+	leakedWatches = 150000
+	leaseSeconds  = 3
+	deadline      = 5 * time.Second
+)
+
+var (
+	ctx     = context.Background()
+	value   = strings.Repeat("v", 256)
+	isEnded atomic.Bool
+)
+
+func must[T any](result T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return result
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func connect() *clientv3.Client {
+	tls := must(transport.TLSInfo{TrustedCAFile: os.Args[1], CertFile: os.Args[2], KeyFile: os.Args[3]}.ClientConfig())
+	return must(clientv3.New(clientv3.Config{Endpoints: os.Args[5:], TLS: tls}))
+}
+
+func login(ctx context.Context, client *clientv3.Client, name, password string) error {
+	request := &pb.AuthenticateRequest{Name: name, Password: password}
+	return errorOf(pb.NewAuthClient(client.ActiveConnection()).Authenticate(ctx, request))
+}
+
+func awaitEnd() {
+	fmt.Println("ready")
+	must(io.ReadAll(os.Stdin))
+	isEnded.Store(true)
+}
+
+// Each caller repeats its call at once, also after an error.
+func flood(callers int, call func(number int64) error) map[string]float64 {
+	var sent, served atomic.Int64
+	began := time.Now()
+	for caller := 0; caller < callers; caller++ {
+		go func() {
+			for {
+				if call(sent.Add(1)) == nil {
+					served.Add(1)
+				}
+			}
+		}()
+	}
+	awaitEnd()
+	return map[string]float64{"noisy: served per second": float64(served.Load()) / time.Since(began).Seconds()}
+}
+
+// Asks for more watches than a node of Synod has room for, on three connections.
+func leakWatches() map[string]float64 {
+	held := 0
+	for connection := 0; connection < 3; connection++ {
+		stream := must(pb.NewWatchClient(connect().ActiveConnection()).Watch(ctx))
+		create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("leaked")}}
+		go func() {
+			for at := 0; at < leakedWatches/3; at++ {
+				must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
+			}
+		}()
+		for at := 0; at < leakedWatches/3; at++ {
+			if !must(stream.Recv()).Canceled {
+				held++
+			}
+		}
+	}
+	awaitEnd()
+	return map[string]float64{"noisy: watches held": float64(held)}
+}
+
+// Keeps a lease alive. Fifty times per second at most, it puts a key, reads it, and gets its event from a new watch.
+func quiet(client *clientv3.Client, logsIn bool) map[string]float64 {
+	lease := must(client.Grant(ctx, leaseSeconds)).ID
+	renewals := must(client.KeepAlive(ctx, lease))
+	var isLeaseLost atomic.Bool
+	go func() {
+		for range renewals {
+		}
+		isLeaseLost.Store(true)
+	}()
+	failures, tookMs := 0.0, map[string][]float64{}
+	timed := func(name string, call func(context.Context) error) {
+		limited, cancel := context.WithTimeout(ctx, deadline)
+		defer cancel()
+		began := time.Now()
+		if err := call(limited); err != nil {
+			log.Println(name, err)
+			failures++
+		}
+		tookMs[name] = append(tookMs[name], time.Since(began).Seconds()*1000)
+	}
+	go awaitEnd()
+	for ; !isEnded.Load(); time.Sleep(20 * time.Millisecond) {
+		timed("watch", func(ctx context.Context) error {
+			events := client.Watch(ctx, "quiet")
+			timed("put", func(ctx context.Context) error { return errorOf(client.Put(ctx, "quiet", value)) })
+			if response := <-events; len(response.Events) == 0 {
+				return fmt.Errorf("no event: %v", response.Err())
+			}
+			return nil
+		})
+		timed("get", func(ctx context.Context) error { return errorOf(client.Get(ctx, "quiet")) })
+		if logsIn {
+			timed("login", func(ctx context.Context) error { return login(ctx, client, "quiet", password) })
+		}
+	}
+	figures := map[string]float64{"failures": failures, "lost leases": 0}
+	if isLeaseLost.Load() || must(client.TimeToLive(ctx, lease)).TTL < 0 {
+		figures["lost leases"] = 1
+	}
+	for name, times := range tookMs {
+		sort.Float64s(times)
+		figures[name+" median ms"] = times[len(times)/2]
+	}
+	figures["put slowest ms"] = tookMs["put"][len(tookMs["put"])-1]
+	return figures
+}
+
+func play(role string, client *clientv3.Client) map[string]float64 {
+	switch role {
+	case "quiet", "quiet-logins":
+		return quiet(client, role == "quiet-logins")
+	case "puts":
+		return flood(1000, func(at int64) error { return errorOf(client.Put(ctx, fmt.Sprint("noisy/", at%10000), value)) })
+	case "lists":
+		for at := 0; at < listedKeys; at += 100 {
+			var puts []clientv3.Op
+			for key := at; key < at+100; key++ {
+				puts = append(puts, clientv3.OpPut(fmt.Sprint("listed/", key), value))
+			}
+			must(client.Txn(ctx).Then(puts...).Commit())
+		}
+		return flood(200, func(int64) error { return errorOf(client.Get(ctx, "listed/", clientv3.WithPrefix())) })
+	case "grants":
+		return flood(1000, func(int64) error { return errorOf(client.Grant(ctx, 3600)) })
+	case "watches":
+		return leakWatches()
+	case "logins":
+		// An earlier round may have enabled authentication.
+		if login(ctx, client, "root", password) != nil {
+			must(client.RoleAdd(ctx, "root"))
+			for _, name := range []string{"root", "quiet", "noisy"} {
+				must(client.UserAdd(ctx, name, password))
+				must(client.UserGrantRole(ctx, name, "root"))
+			}
+			must(client.AuthEnable(ctx))
+		}
+		// Each password is new, so that no server can remember its result.
+		return flood(200, func(at int64) error { return login(ctx, client, "noisy", fmt.Sprint(at)) })
+	}
+	panic("unknown role " + role)
+}
+
+func main() {
+	fmt.Println(string(must(json.Marshal(play(os.Args[4], connect())))))
+}
