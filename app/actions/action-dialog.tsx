@@ -8,6 +8,7 @@ import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { buttonOf } from './action-button.ts';
 import { ChangeDialog } from './change-dialog.tsx';
+import { ClientLimitDialog } from './client-limit-dialog.tsx';
 import { ConsequenceView } from './consequence-view.tsx';
 import { OperationProgress } from './operation-progress.tsx';
 import { openedOperation, requestedAction } from './requests.ts';
@@ -15,6 +16,8 @@ import { rememberLeader } from './undo.ts';
 
 export function ActionDialog() {
   const requested = useStore(requestedAction);
+  if (requested?.action.kind === 'clientLimit')
+    return <ClientLimitDialog key={requested.opening} action={requested.action} />;
   return requested && <ActionDialogOf key={requested.opening} action={requested.action} />;
 }
 

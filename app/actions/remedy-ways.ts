@@ -7,7 +7,7 @@ import { type ClusterTab, parseRoute } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import type { MembersKind } from './members/members-form.tsx';
 import { askRecovery } from './recovery/recovery-dialog.tsx';
-import { ask, type ClusterDialog, openClusterDialog, requestedMembers } from './requests.ts';
+import { ask, askLimit, type ClusterDialog, openClusterDialog, requestedMembers } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface Way {
@@ -29,7 +29,7 @@ export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way
 }
 
 function wayOf(
-  { kind, node: name, host, client, command, action }: Remedy,
+  { kind, node: name, host, client, command, action, rate }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -57,6 +57,14 @@ function wayOf(
     ...(command && { continueChange: toContinue[command.kind] }),
     ...(interrupted && { continueChange: { label: 'Continue…', run: () => ask(interrupted) } }),
     ...(client && {
+      limitClient: {
+        label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,
+        run: () => askLimit(clusterId, client, rate),
+      },
+      unlimitClient: {
+        label: `Remove the limit on ${client}…`,
+        run: () => ask({ kind: 'clientUnlimit', clusterId, client }),
+      },
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
         run: () => location.assign(linkToRevokeBy(clusterId, client)),

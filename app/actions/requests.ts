@@ -29,6 +29,11 @@ export function ask(action: Action): void {
 
 let openings = 0;
 
+/** Opens the form of a limit with these values. */
+export function askLimit(clusterId: string, client: string, rate = 100): void {
+  ask({ kind: 'clientLimit', clusterId, client, rate, durationMs: 3_600_000 });
+}
+
 /**
  * A dialog that belongs to a screen. The screen or the command palette opens it. `clusterId` null: it concerns the
  * fleet.

@@ -1,5 +1,6 @@
 /** Gives fair sharing the peers and the disk of a running node. */
 import { dirname, join } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import type { FairSharing } from '../server/api/fair-sharing.ts';
 import { SharingExchange } from '../server/clients/sharing-exchange.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
@@ -17,6 +18,7 @@ interface Running {
 
 export function startSharing({ loaded, logger, diskEvents }: NodeParts, { sharing, loop, links }: Running) {
   const path = join(dirname(loaded.birthPath), nodeLayout.clientLimits);
+  let usage = performance.eventLoopUtilization();
   const exchange = new SharingExchange({
     sharing,
     peers: () => loop.status().peers.filter(({ member }) => links.isConnected(member)),
@@ -30,6 +32,11 @@ export function startSharing({ loaded, logger, diskEvents }: NodeParts, { sharin
       });
     },
     unixMs: Date.now,
+    takeBusyRatio: () => {
+      const before = usage;
+      usage = performance.eventLoopUtilization();
+      return performance.eventLoopUtilization(usage, before).utilization;
+    },
   });
   diskEvents.on('durable', (_, tookMs) => exchange.onSync(tookMs));
   return exchange;

@@ -37,6 +37,14 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
   showClients: ({ cluster }) => ['To see the clients', ['clients', '--cluster', cluster]],
   showChanges: ({ cluster }) => ['To list the changes', ['kv', 'changes', '--cluster', cluster]],
+  limitClient: ({ cluster, client = 'CLIENT', rate = 0 }) => [
+    rate === 0 ? 'To block the client' : 'To limit the client',
+    ['clients', 'limit', client, '--rate', String(rate), '--ttl', '1h', '--cluster', cluster],
+  ],
+  unlimitClient: ({ cluster, client = 'CLIENT' }) => [
+    'To remove the limit',
+    ['clients', 'limit', client, '--off', '--cluster', cluster],
+  ],
   revokeLeases: ({ cluster, client }) => [
     'To revoke its leases',
     ['lease', 'revoke', '--by', client ?? 'CLIENT', '--cluster', cluster],

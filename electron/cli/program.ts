@@ -6,7 +6,7 @@ import { alertCommands } from './commands/alert.ts';
 import { authCommands } from './commands/auth.ts';
 import { backupCommands } from './commands/backup.ts';
 import { certificateCommands } from './commands/certificates.ts';
-import { clientsCommand } from './commands/clients.ts';
+import { clientLimitCommand, clientsCommand } from './commands/clients.ts';
 import { clusterCommands } from './commands/cluster.ts';
 import { clusterFileCommand } from './commands/cluster-file.ts';
 import { configureCommand } from './commands/configure.ts';
@@ -60,6 +60,7 @@ const commands = [
   restoreCommands,
   adoptCommands,
   clientsCommand,
+  clientLimitCommand,
   nodeCommands,
   faultCommands,
   drillCommands,

@@ -13,6 +13,12 @@ import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { objectionsSchema } from './preview.ts';
+import {
+  clientSelectorSchema,
+  limitRateSchema,
+  MAX_LIMIT_TTL_MS,
+  MIN_LIMIT_TTL_MS,
+} from '../../cluster-node/shared/contract/clients/client-limits.ts';
 
 const lease = { clusterId: clusterIdSchema, ttlMs: settingSchema(faultTtl) };
 const nodeIds = z.array(nodeIdSchema).min(1).max(31);
@@ -38,6 +44,14 @@ export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),
   /** Ends the alarms that clients have activated. */
   z.object({ kind: z.literal('alarmsDisarm'), clusterId: clusterIdSchema }),
+  z.object({
+    kind: z.literal('clientLimit'),
+    clusterId: clusterIdSchema,
+    client: clientSelectorSchema,
+    rate: limitRateSchema,
+    durationMs: z.number().int().min(MIN_LIMIT_TTL_MS).max(MAX_LIMIT_TTL_MS),
+  }),
+  z.object({ kind: z.literal('clientUnlimit'), clusterId: clusterIdSchema, client: clientSelectorSchema }),
   /** Gives up the change that did not finish. The next apply changes the hosts. */
   z.object({ kind: z.literal('abandon'), clusterId: clusterIdSchema }),
   /** `confirmName` must repeat the cluster's name: its data is deleted. */

@@ -1,5 +1,6 @@
 /** The lists of who calls a cluster, as the command line and the console show them. */
 import {
+  type Client,
   type ClientUsage,
   callOutcomes,
   clientName,
@@ -16,6 +17,7 @@ import {
 } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { TrafficReport } from './clients.ts';
+import { topHoldings } from '../../cluster-node/shared/contract/clients/holdings.ts';
 
 export type Ranking = keyof typeof rankings;
 export const rankingNames = Object.keys(rankings) as Ranking[];
@@ -26,6 +28,8 @@ export interface ClientTable {
   readonly rows: readonly (readonly string[])[];
   /** For each row: whether its last cell tells of errors. */
   readonly hasErrors?: readonly boolean[];
+  /** For each row: its client. */
+  readonly clients?: readonly Client[];
 }
 
 const counts = new Intl.NumberFormat('en-US');
@@ -40,6 +44,7 @@ export function firstOf(report: TrafficReport, { by, count }: { readonly by: Ran
     prefixes: first(report.prefixes),
     slowest: report.slowest.slice(0, count),
     largest: report.largest.slice(0, count),
+    ...(report.holdings && { holdings: topHoldings(report.holdings, count).slice(0, count) }),
   };
 }
 
@@ -71,6 +76,19 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
         ...cellsOf(one),
       ]),
       hasErrors: report.clients.map(hasErrors),
+      clients: report.clients,
+    },
+    holdings: {
+      title: 'Held by clients',
+      headers: ['address', 'certificate', 'user', 'connections', 'watches', 'leases', 'buffered'],
+      rows: (report.holdings ?? []).map((one) => [
+        one.address,
+        one.certificate ?? '–',
+        one.user ?? '–',
+        ...[one.connections, one.watches, one.leases].map((count) => counts.format(count)),
+        formatBytes(one.bufferedBytes),
+      ]),
+      clients: report.holdings ?? [],
     },
     methods: {
       title: 'Methods',

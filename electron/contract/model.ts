@@ -364,6 +364,7 @@ export const operationSchema = z.object({
     'faultInject',
     'faultHeal',
     'alarmsDisarm',
+    'clientLimit',
     'hostFix',
     'hostMaintenance',
     'hostReboot',

@@ -24,6 +24,8 @@ export const remedySchema = z.object({
     'abandonChange',
     'raiseQuota',
     'revokeLeases',
+    'limitClient',
+    'unlimitClient',
     'recordChanges',
     'disarmAlarms',
     'destroyCluster',
@@ -87,6 +89,8 @@ export const remedySchema = z.object({
   generation: z.number().int().optional(),
   /** A revision that can be restored. */
   revision: z.number().int().optional(),
+  /** The advised limit, in requests per second. */
+  rate: z.number().int().optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */

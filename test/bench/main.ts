@@ -47,7 +47,10 @@ const suites: Readonly<Record<string, Suite>> = {
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
   clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
-  neighbours: { load: async () => (await import('./neighbours/suite.ts')).benchNeighbours, file: 'neighbours/suite.ts' },
+  neighbours: {
+    load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
+    file: 'neighbours/suite.ts',
+  },
   'lost-majority': {
     load: async () => (await import('./lost-majority.ts')).benchLostMajority,
     file: 'lost-majority.ts',

@@ -77,6 +77,8 @@ const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
 const MAX_TIMEOUT_MS = 7000;
 /** A client whose host has died sends nothing, so the kernel probes it after a minute of silence. */
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
+/** More parts wait for the end of a connection than Node expects. */
+const MAX_SOCKET_LISTENERS = 20;
 /** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
 
@@ -284,6 +286,7 @@ function createSocketServer(
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
     // A lost connection needs no report, but without a listener the error would end the process.
     socket.on('error', () => {});
+    socket.setMaxListeners(MAX_SOCKET_LISTENERS);
     filter.watch(socket);
     const refuse = () => {
       onRefused(addressOf(socket), 'protocol');

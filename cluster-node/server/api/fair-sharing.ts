@@ -62,7 +62,7 @@ export class FairSharing {
     };
     this.#lanes = {
       reads: new RequestLane({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
-      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 1 }),
+      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 0.2 }),
     };
   }
 

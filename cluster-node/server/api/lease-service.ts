@@ -101,12 +101,21 @@ function randomId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }
 
-export function keepAliveMethods(port: NodePort, isOverLimit: KeepAliveParts['isOverLimit'] = () => false): [string, ConversationMethod][] {
+export function keepAliveMethods(
+  port: NodePort,
+  isOverLimit: KeepAliveParts['isOverLimit'] = () => false,
+): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const patient = new LeaseRenewals(port);
   const impatient = new LeaseRenewals(port, { isPatient: false });
   const keepAlive: ConversationMethod = (speaker) =>
-    new KeepAliveStream({ port, speaker, headers, isOverLimit, renewals: speaker.caller.isPatient ? patient : impatient });
+    new KeepAliveStream({
+      port,
+      speaker,
+      headers,
+      isOverLimit,
+      renewals: speaker.caller.isPatient ? patient : impatient,
+    });
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
@@ -143,14 +152,14 @@ class KeepAliveStream implements Conversation {
     const askedAtMs = performance.now();
     // A limit slows down a client that renews in a loop, but costs it no lease.
     const renewed = this.#parts.isOverLimit(speaker.counted.who.client)
-      ? sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1))).then(() => renewals.renew(ID))
+      ? sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1))).then(() =>
+          renewals.renew(ID),
+        )
       : renewals.renew(ID);
-    void renewed
-      .catch(explain)
-      .then(
-        ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
-        (error: unknown) => speaker.fail(error),
-      );
+    void renewed.catch(explain).then(
+      ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
+      (error: unknown) => speaker.fail(error),
+    );
   }
 
   onEnd(): void {

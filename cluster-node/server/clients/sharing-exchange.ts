@@ -15,8 +15,9 @@ import type { FairSharing } from '../api/fair-sharing.ts';
 const REPORT_MS = 500;
 /** Limits are sent again this often, in case a message was lost. */
 const REPEAT_MS = 5000;
-/** The idle latency is the lowest estimate of this many reports. */
-const ESTIMATES = 10;
+/** Load inflates round trips and syncs. So a busy node uses the fastest of this many reports, and an idle node the latest. */
+const MEASUREMENTS = 240;
+const BUSY_RATIO = 0.25;
 
 const fileSchema = z.object({ atUnixMs: z.number(), orders: agedOrdersSchema });
 
@@ -29,6 +30,8 @@ export interface ExchangeParts {
   readonly stored: string | null;
   readonly write: (text: string) => Promise<void>;
   readonly unixMs: () => number;
+  /** The share of the time since the last call in which the event loop was not idle. */
+  readonly takeBusyRatio: () => number;
 }
 
 export class SharingExchange {
@@ -37,7 +40,7 @@ export class SharingExchange {
   /** When each connected peer was last sent the limits. */
   #sentAtMs = new Map<number, number>();
   #fastestSyncMs = Infinity;
-  #estimatesMs: number[] = [];
+  #measured: { readonly roundTripMs: number; readonly syncMs: number }[] = [];
   #written = Promise.resolve(true);
 
   constructor(parts: ExchangeParts) {
@@ -87,10 +90,12 @@ export class SharingExchange {
 
   /** A write through a follower takes two round trips, and may wait for one sync before its own. */
   #estimate(roundTripMs: number): void {
-    const syncMs = Number.isFinite(this.#fastestSyncMs) ? this.#fastestSyncMs : 0;
+    const earlier = this.#parts.takeBusyRatio() < BUSY_RATIO ? [] : this.#measured.slice(-MEASUREMENTS);
+    this.#measured = [...earlier, { roundTripMs, syncMs: this.#fastestSyncMs }];
     this.#fastestSyncMs = Infinity;
-    this.#estimatesMs = [...this.#estimatesMs, 2 * (roundTripMs + syncMs)].slice(-ESTIMATES);
-    this.#parts.sharing.idleLatencyMs = Math.min(...this.#estimatesMs);
+    const fastest = (figure: 'roundTripMs' | 'syncMs') => Math.min(...this.#measured.map((one) => one[figure]));
+    const syncMs = Number.isFinite(fastest('syncMs')) ? fastest('syncMs') : 0;
+    this.#parts.sharing.idleLatencyMs = 2 * (fastest('roundTripMs') + syncMs);
   }
 
   #onChanged(): Promise<boolean> {

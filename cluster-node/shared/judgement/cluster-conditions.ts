@@ -8,6 +8,9 @@ import { listed } from '../contract/common/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
+import { describeLimit } from '../contract/clients/client-limits.ts';
+import { formatHeld } from '../contract/clients/holdings.ts';
+import { largeHoldersIn, limitsIn } from '../contract/clients/serving.ts';
 
 const PHASES = {
   installing: 'Being set up',
@@ -275,6 +278,23 @@ export const warnings = {
     }),
     health: 'note',
     says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
+  },
+  clientHoldsMuch: {
+    rule: ({ nodes }) =>
+      largeHoldersIn(nodes.map(({ report }) => report?.serving)).map((excess) => {
+        const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
+        return quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`);
+      }),
+    health: 'note',
+    says: ['has a client that holds too much', 'had a client that held too much'],
+  },
+  clientLimited: {
+    rule: ({ nodes }) =>
+      limitsIn(nodes.map(({ report }) => report?.serving))
+        .map(describeLimit)
+        .map(quoted),
+    health: 'note',
+    says: ['limits a client', 'limited a client'],
   },
   clientRevoked: {
     rule: ofCluster(({ nodes }) => {

@@ -161,6 +161,26 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     'warn Fine, but the cluster has a client whose certificate needs renewal.',
   ],
   clientCertificateShortLived: [[presenting(false)], 'ok Fine.'],
+  clientHoldsMuch: [
+    [
+      serving({
+        largeHolders: [
+          {
+            address: '10.0.0.9',
+            certificate: 'shop',
+            user: null,
+            connections: 1,
+            watches: 60_000,
+            leases: 0,
+            bufferedBytes: 0,
+            excessive: ['watches'],
+          },
+        ],
+      }),
+    ],
+    'ok Fine.',
+  ],
+  clientLimited: [[serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] })], 'ok Fine.'],
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 

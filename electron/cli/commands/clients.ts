@@ -12,15 +12,25 @@ import {
 import type { TrafficReport } from '../../contract/clients.ts';
 import { formatTime } from '../../contract/times.ts';
 import { command } from '../command.ts';
-import { CommandFailure, printResult, UsageError } from '../context.ts';
+import { CommandFailure, note, printResult, UsageError } from '../context.ts';
 import { findNode } from '../find.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, periodOf, wholeNumber } from '../options.ts';
+import { clusterOption, duration, parsed, periodOf, wholeNumber, whyOption, yesOption } from '../options.ts';
 import { grid } from '../table.ts';
+import {
+  clientSelectorSchema,
+  describeLimit,
+  MAX_LIMIT_RATE,
+  MAX_LIMIT_TTL_MS,
+  MIN_LIMIT_TTL_MS,
+} from '../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { limitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { agree, checkRefusals } from '../consent.ts';
+import { follow, printOutcome } from '../follow.ts';
 
 export const clientsCommand = command('clients', {
-  about: 'show clients, errors, slow and large requests, and prefixes',
+  about: 'show what clients send and hold, their errors, and prefixes',
   options: {
     ...clusterOption,
     '--node <node>': 'only requests to this node',
@@ -43,12 +53,55 @@ export const clientsCommand = command('clients', {
     const scanned = period === undefined ? await client.clients.sizes({ clusterId, nodeId }) : null;
     const sizes = scanned?.sizes ? firstSizes(scanned.sizes, given.count) : null;
     const notKnown = [...new Set([...traffic.notKnown, ...(scanned?.notKnown ?? [])])];
-    printResult(given, { ...traffic, sizes, notKnown }, () =>
+    const limits = limitsIn(cluster.nodes.map(({ sample }) => sample?.serving));
+    printResult(given, { ...traffic, sizes, limits, notKnown }, () =>
       paragraphs([
-        [heading(traffic, period === undefined), ...notKnown.map((text) => `note: ${text}`)],
+        [
+          heading(traffic, period === undefined),
+          ...limits.map(describeLimit),
+          ...notKnown.map((text) => `note: ${text}`),
+        ],
         ...[...Object.values(trafficTables(traffic, timeOfDay)), sizesTable(sizes ?? [])].flatMap(section),
       ]),
     );
+  },
+});
+
+export const clientLimitCommand = command('clients limit <client>', {
+  about: "limit a client's request rate for some time, or block it",
+  args: { client: 'a user, a certificate name, an address, or "NAME at ADDRESS"' },
+  options: {
+    ...clusterOption,
+    '--rate <n>': {
+      about: 'requests per second at all nodes together; 0 blocks the client and cancels its watches',
+      parse: wholeNumber(0, MAX_LIMIT_RATE),
+    },
+    '--ttl <duration>': {
+      about: 'time until the limit expires, such as 15m',
+      parse: duration({ min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS }),
+    },
+    '--off': { about: 'remove the limit', conflicts: ['rate', 'ttl'] },
+    ...whyOption,
+    ...yesOption,
+  },
+  prepare(given) {
+    // The options of "clients" are accepted after this word too.
+    const foreign = ['node', 'from', 'to'].find((name) => name in given);
+    if (foreign) throw new UsageError(`a limit takes no --${foreign}: it applies at all nodes, from now on`);
+    const { rate, ttl: durationMs, off } = given;
+    const client = parsed(clientSelectorSchema, given.client.trim(), 'client');
+    if (off) return { kind: 'clientUnlimit', client } as const;
+    if (rate === undefined || durationMs === undefined) throw new UsageError('give --rate and --ttl, or --off');
+    return { kind: 'clientLimit', client, rate, durationMs } as const;
+  },
+  async run(given, client, order) {
+    const { clusterId } = await observedCluster(client, given.cluster);
+    const preview = await client.actions.preview({ ...order, clusterId });
+    checkRefusals(preview);
+    for (const warning of preview.warnings) note(`  note: ${warning}`);
+    if (!given.off) await agree(given, { what: `${preview.words.title}.` });
+    const { operationId } = await client.actions.run({ ...order, clusterId, why: given.why ?? null });
+    printOutcome(given, await follow(client, operationId));
   },
 });
 
@@ -59,7 +112,7 @@ function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, is
     ? `in the last ${formatDuration(roughly(toUnixMs - fromUnixMs))}`
     : `from ${formatTime(fromUnixMs)} to ${formatTime(toUnixMs)}`;
   if (clients.length === 0) return `No requests to ${listed(countedBy, 'or')} ${when}.`;
-  const rule = 'The flight records keep the first three of each list for every five seconds.';
+  const rule = 'The flight records keep the first three of each list for every five seconds. Holdings are peaks.';
   return [`Requests to ${listed(countedBy)} ${when}.`, isLive ? [] : rule];
 }
 

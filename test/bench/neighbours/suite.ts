@@ -33,9 +33,12 @@ const MAX_COST_PERCENT = 3;
 /** The noise is in full swing when the quiet client arrives. */
 const HEAD_START_MS = 1000;
 
+const WARM_UP_SECONDS = 3;
+
+const puts = { name: 'puts', noisy: 'puts', quiet: 'quiet', atLeader: [] as string[] };
 /** Logins come last, because they leave authentication on. */
 const scenarios = [
-  { name: 'puts', noisy: 'puts', quiet: 'quiet', atLeader: [] },
+  puts,
   { name: 'puts-at-leader', noisy: 'puts', quiet: 'quiet', atLeader: ['noisy'] },
   { name: 'lists', noisy: 'lists', quiet: 'quiet', atLeader: [] },
   { name: 'grants', noisy: 'grants', quiet: 'quiet', atLeader: [] },
@@ -89,6 +92,8 @@ async function measureAll(chosen: typeof scenarios, run: Run): Promise<Sample[]>
   try {
     for (const start of run.alone ? [startSynodCluster] : [startSynodCluster, startEtcdCluster])
       clusters.push(await start(3, { hasClientTls: true }));
+    // A node that has just started is still compiling its code.
+    for (const cluster of clusters) await measure(cluster, puts, { ...run, seconds: WARM_UP_SECONDS });
     for (const scenario of chosen)
       for (let round = 0; round < run.rounds; round++)
         for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
@@ -164,5 +169,10 @@ function parseOptions(args: readonly string[]) {
   const only = values.only.split(',');
   const unknown = only.find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`--only ${unknown}: the rows are ${names.join(', ')}`);
-  return { ...values, only, rounds: parseCount('rounds', values.rounds), seconds: parseCount('seconds', values.seconds) };
+  return {
+    ...values,
+    only,
+    rounds: parseCount('rounds', values.rounds),
+    seconds: parseCount('seconds', values.seconds),
+  };
 }

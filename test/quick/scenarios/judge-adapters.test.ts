@@ -185,6 +185,29 @@ const examples: Record<ConditionName, Example> = {
   certificatesExpiring: expiring(NOW + 1000),
   clientCertificateExpiring: presenting(true),
   clientCertificateShortLived: presenting(false),
+  clientHoldsMuch: {
+    nodes: [
+      serving({
+        largeHolders: [
+          {
+            address: '10.0.0.9',
+            certificate: 'shop',
+            user: null,
+            connections: 1,
+            watches: 60_000,
+            leases: 0,
+            bufferedBytes: 0,
+            excessive: ['watches'],
+          },
+        ],
+      }),
+    ],
+    gaps: { record: 'Holders are in the recorded lists, which only explanations read.' },
+  },
+  clientLimited: {
+    nodes: [serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] })],
+    gaps: { record: 'The audit log has the limits.' },
+  },
   clientRevoked: lockedOut('revoked'),
 };
 

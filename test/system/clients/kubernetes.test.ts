@@ -12,6 +12,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { base64 } from '../../fixtures/etcd/any-call.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 import { documented, programsIn, skipWithout, WAIT_MS } from './client-site.ts';
@@ -84,6 +85,21 @@ test('kube-apiserver stores, lists and watches objects through a killed leader, 
   );
   const api = apiAt({ port, ca });
   await api.call('GET /readyz', [200]);
+
+  // A second client makes the nodes queue a burst, but none of it may be refused. No call is repeated here.
+  const neighbour = await cluster.connectAs('neighbour');
+  context.onTestFinished(() => neighbour.close());
+  await neighbour.must('kv/put', { key: base64('neighbour') });
+  const burst = Array.from({ length: 200 }, async (_, at) => {
+    const response = await api.open('POST', '/api/v1/namespaces/default/secrets', { metadata: { name: `s${at}` } });
+    await Promise.all([text(response), neighbour.must('kv/put', { key: base64('neighbour') })]);
+    return response.statusCode;
+  });
+  expect(new Set(await Promise.all(burst))).toEqual(new Set([201]));
+  const { clients, holdings = [] } = await cluster.client.clients.traffic({ clusterId: cluster.clusterId });
+  expect(clients.filter(({ calls, refusedHandshakes }) => calls.overloaded || refusedHandshakes.overLimit)).toEqual([]);
+  expect(Math.max(...holdings.map(({ watches }) => watches))).toBeGreaterThan(20);
+  expect(holdings.filter(({ excessive }) => excessive)).toEqual([]);
 
   const [before, during] = [numbered('a'), numbered('b')];
   for (const name of before) await api.create(name);

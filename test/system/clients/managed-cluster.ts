@@ -15,6 +15,7 @@ import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
 import { beginRecovery } from '../../fixtures/engine/recovery.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
 import { until } from '../../fixtures/until.ts';
+import { AnyClient } from '../../fixtures/etcd/any-call.ts';
 
 const NAME = 'orders';
 const MORTAL = ['host-2', 'host-3'];
@@ -64,6 +65,13 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
       const at = (await nodes()).findIndex((node) => node.nodeId === nodeId);
       const all = endpoints.map((endpoint) => new URL(endpoint).host);
       return [...all.slice(at), ...all.slice(0, at)];
+    },
+    async connectAs(user: string): Promise<AnyClient> {
+      const { tls: files } = await client.clusters.access({ clusterId, user });
+      return new AnyClient({
+        endpoint: endpoints[0] ?? '',
+        tls: { ca: read(files?.ca), cert: read(files?.cert), key: read(files?.key) },
+      });
     },
     /** It stays down until `heal`. */
     killLeader: async () =>

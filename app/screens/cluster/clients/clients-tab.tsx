@@ -3,7 +3,10 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
   type ClientsSample,
+  clientKey,
+  clientName,
   failuresIn,
+  isConsole,
   RECENT_CALLS_MS,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
@@ -36,6 +39,8 @@ import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatDate, formatMs } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
+import { askLimit } from '../../../actions/requests.ts';
+import { ActiveLimits } from './active-limits.tsx';
 
 const ROWS = 10;
 const REQUEST_ROWS = 5;
@@ -68,6 +73,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
           onChange={setBy}
         />
       </div>
+      <ActiveLimits cluster={cluster} />
       <FailureNote failure={failure} />
       {report?.notKnown.map((text) => (
         <p key={text} className="rounded-md bg-warnwash px-3.5 py-1.5 text-warn">
@@ -75,7 +81,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         </p>
       ))}
       <div className="grid gap-3.5 min-[1220px]:grid-cols-2">
-        <Lists report={report && firstOf(report, { by, count: ROWS })} sizes={<Sizes clusterId={clusterId} />} />
+        <Lists report={report && firstOf(report, { by, count: ROWS })} clusterId={clusterId} />
       </div>
       <LazyCharts cluster={cluster} only="clients" />
     </>
@@ -107,17 +113,23 @@ function PeriodLine({ period }: { period: Period | undefined }) {
 
 const nothing = { fromUnixMs: 0, toUnixMs: 0, clients: [], methods: [], prefixes: [], slowest: [], largest: [] };
 
-function Lists({ report, sizes }: { report: TrafficReport | null; sizes: ReactNode }) {
+function Lists({ report, clusterId }: { report: TrafficReport | null; clusterId: string }) {
   const tables = trafficTables(report ?? { ...nothing, countedBy: [], notKnown: [] }, (at) => formatClock(at));
   const empty = report?.countedBy.length ? 'No requests.' : 'Unknown.';
   const wide = 'max-[1700px]:col-span-full';
   const few = (table: ClientTable) => ({ ...table, rows: table.rows.slice(0, REQUEST_ROWS) });
   return (
     <>
-      <ListCard table={tables.clients} empty={empty} className={wide} />
-      <ListCard table={tables.methods} empty={empty} className={wide} />
+      <ListCard table={tables.clients} empty={empty} className={wide} clusterId={clusterId} />
+      <ListCard
+        table={tables.holdings}
+        empty={report?.holdings ? 'Nothing.' : 'Unknown.'}
+        className={wide}
+        clusterId={clusterId}
+      />
+      <ListCard table={tables.methods} empty={empty} className="col-span-full" />
       <ListCard table={tables.prefixes} empty={empty} />
-      {sizes}
+      <Sizes clusterId={clusterId} />
       <ListCard table={few(tables.slowest)} empty={empty} className={wide} />
       <ListCard table={few(tables.largest)} empty={empty} className={wide} />
     </>
@@ -209,7 +221,18 @@ export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?:
   );
 }
 
-const figures = ['requests', 'received', 'sent', 'took', 'keys', 'size'];
+const figures = [
+  'requests',
+  'received',
+  'sent',
+  'took',
+  'keys',
+  'size',
+  'connections',
+  'watches',
+  'leases',
+  'buffered',
+];
 /** For texts that clients choose, which may be long. */
 const WRAPS = 'min-w-28 whitespace-normal [overflow-wrap:anywhere]';
 const classes = {
@@ -220,8 +243,14 @@ const classes = {
   errors: WRAPS,
 };
 
-/** `empty` is shown in place of a table without rows. */
-function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; className?: string }) {
+/** `empty` is shown in place of a table without rows. With `clusterId`, each client has a button to limit it. */
+function ListCard(props: {
+  table: ClientTable;
+  empty: string;
+  aside?: ReactNode;
+  className?: string;
+  clusterId?: string;
+}) {
   const { title, rows } = props.table;
   return (
     <Card title={title} aside={props.aside} className={props.className ?? ''}>
@@ -233,6 +262,7 @@ function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode;
             className="whitespace-nowrap"
             rows={[...rows.keys()]}
             columns={columnsOf(props.table)}
+            {...(props.clusterId && limitButtons(props.table, props.clusterId))}
             {...{ classes, figures }}
           />
         </ScrollRegion>
@@ -246,4 +276,25 @@ function columnsOf({ headers, rows, hasErrors = [] }: ClientTable): Columns<numb
     <bdi className={cn(hasErrors[row] && at === headers.length - 1 && 'text-bad')}>{rows[row]?.[at]}</bdi>
   );
   return Object.fromEntries(headers.map((title, at) => [title, (row: number) => renderCell(at, row)]));
+}
+
+function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
+  const renderActions = (row: number) => {
+    const client = clients[row];
+    if (client === undefined || client.address === '' || isConsole(client)) return null;
+    const name = clientName(client);
+    return (
+      <Button
+        needsEngine
+        look="ghost"
+        size="sm"
+        className="-my-1.5"
+        aria-label={`Limit ${name}`}
+        onClick={() => askLimit(clusterId, name)}
+      >
+        Limit…
+      </Button>
+    );
+  };
+  return { renderActions, keyOf: (row: number) => (clients[row] ? clientKey(clients[row]) : '') };
 }

@@ -13,6 +13,10 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState(false);
   const { headline, detail, points = [detail], remedies } = useHealth(cluster);
   const { diagnoses = [] } = cluster;
+  const advised = diagnoses.flatMap((one) => one.remedies ?? []);
+  const forClients = remedies?.filter(
+    ({ kind, client }) => client !== undefined && !advised.some((one) => one.kind === kind && one.client === client),
+  );
   const closing = (run: () => void) => () => {
     setOpen(false);
     run();
@@ -33,6 +37,9 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
                 </li>
               ))}
             </ul>
+            <div className="flex flex-wrap gap-2 empty:hidden">
+              <WayButtons ways={waysOf(forClients, cluster).map(({ label, run }) => ({ label, run: closing(run) }))} />
+            </div>
             {diagnoses.map((one) => (
               <div key={`${one.kind} ${one.nodeIds.join()} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
                 <FindingIcon level={one.level} className="mt-0.5" />
@@ -47,7 +54,7 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
                 </div>
               </div>
             ))}
-            <RunbookLinks remedies={[...diagnoses.flatMap((one) => one.remedies ?? []), ...(remedies ?? [])]} />
+            <RunbookLinks remedies={[...advised, ...(remedies ?? [])]} />
           </Popover.Popup>
         </Popover.Positioner>
       </Popover.Portal>

@@ -1,5 +1,6 @@
 /** Rate limits that an operator sets on clients. They are not in the log: nodes pass them to each other. */
 import * as z from 'zod';
+import { formatDuration, roughly } from '../common/wording.ts';
 
 export const MIN_LIMIT_TTL_MS = 1000;
 export const MAX_LIMIT_TTL_MS = 7 * 86_400_000;
@@ -43,4 +44,8 @@ export function formatLimit(rate: number): string {
   return rate === 0
     ? 'blocked'
     : `limited to ${rate.toLocaleString('en-US')} request${rate === 1 ? '' : 's'} per second`;
+}
+
+export function describeLimit({ client, rate, remainingMs }: ActiveLimit): string {
+  return `${client} is ${formatLimit(rate)}; the limit expires in ${formatDuration(roughly(remainingMs))}.`;
 }

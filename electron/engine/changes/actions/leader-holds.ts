@@ -9,7 +9,14 @@ import type { Operations } from '../../state/operations/operations.ts';
 const HOLD_MS = 10_000;
 const RENEW_MS = 2000;
 /** These do not depend on who leads, or move leadership themselves. */
-const UNHELD = new Set<Operation['kind']>(['clusterBackup', 'failover', 'faultHeal', 'alarmsDisarm', 'setAsideDelete']);
+const UNHELD = new Set<Operation['kind']>([
+  'clusterBackup',
+  'failover',
+  'faultHeal',
+  'alarmsDisarm',
+  'clientLimit',
+  'setAsideDelete',
+]);
 
 export interface LeaderHoldsParts {
   readonly operations: Pick<Operations, 'running' | 'onChange'>;

@@ -11,6 +11,7 @@ import type { FoundAt } from '../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
 import { abandon } from './abandon.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
+import { clientLimit, clientUnlimit } from './client-limit.ts';
 import { clusterDestroy } from './destroy.ts';
 import { alarmsDisarm } from './disarm.ts';
 import { failover } from './failover.ts';
@@ -37,6 +38,8 @@ export const actionKinds: {
   heal,
   nodesStart,
   alarmsDisarm,
+  clientLimit,
+  clientUnlimit,
   failover,
   nodeStart,
   nodeRestart,

@@ -31,6 +31,7 @@ function trafficAt(atUnixMs: number, tookMs = 5): Traffic {
     methods: [{ method: about.method, ...usage }],
     prefixes: [{ prefix: about.prefix, ...usage }],
     slowest: [request],
+    holdings: [],
     largest: [request],
   };
 }

@@ -4,7 +4,7 @@ import { totalOf } from '../../../../cluster-node/shared/contract/clients/client
 import { callsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   LISTED_ROWS,
-  mergeTraffic,
+  mergeNodesTraffic,
   ranked,
   type Traffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
@@ -58,7 +58,10 @@ export async function clientTraffic(
     ? recorded(parts, members, { ...period, clusterId: about.clusterId })
     : Promise.all(members.map((member) => lastMinute(parts, member))));
   const known = counted.flatMap(({ traffic }) => traffic ?? []);
-  const { atUnixMs, spanMs, ...lists } = mergeTraffic(known, LISTED_ROWS);
+  const { atUnixMs, spanMs, ...lists } = mergeNodesTraffic(
+    counted.map(({ traffic }) => traffic ?? []),
+    LISTED_ROWS,
+  );
   const nowUnixMs = parts.clock();
   return {
     ...(known.length > 0
@@ -105,7 +108,10 @@ async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMem
   const late = sleep(PATIENCE_MS, null, { ref: false });
   try {
     const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
-    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown: [] };
+    const notKnown = traffic?.holdings
+      ? []
+      : [`${name} runs an earlier release, which does not report what clients hold.`];
+    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown };
     return { name, traffic: null, notKnown: [`${name} did not answer within ${formatDuration(PATIENCE_MS)}.`] };
   } catch (error) {
     return { name, traffic: null, notKnown: [problemOf(member, error)] };

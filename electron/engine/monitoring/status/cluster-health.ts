@@ -11,6 +11,9 @@ import type { ClusterStatus } from './cluster-status.ts';
 import { adviceFor } from './diagnoses.ts';
 import { alarmsOf, describeQuorum } from './node-words.ts';
 import { verdictOf } from './verdict.ts';
+import { adviceForHolders } from './holder-advice.ts';
+import { resources } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 
 export function healthOf(status: ClusterStatus): ClusterView['health'] {
   const verdict = verdictOf(status);
@@ -28,6 +31,8 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => conditions[condition].incident?.[0] === 'certificates'))
     remedies.unshift(wayToRenew(status.cluster.name, status.keys));
+  for (const { client } of limitsIn(status.members.map(({ sample }) => sample?.serving)))
+    remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const busy = overloadIn(findings, status);
   return {
     level,
@@ -35,7 +40,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
-    ...remediesOf([{ remedies }]),
+    ...remediesOf([{ remedies }, ...adviceForHolders(status, resources)]),
     ...busy,
   };
 }

@@ -25,6 +25,9 @@ import {
 import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
 import { holdingFaults } from './observed-cluster.ts';
 import { verdictOf } from './verdict.ts';
+import { adviceForHolders } from './holder-advice.ts';
+import type { Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
+import type { ClientFinding } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 
 /** A finding at a node, with what only the console knows of it. */
 interface AtNode {
@@ -38,6 +41,13 @@ interface AtNode {
 
 /** These remedies are about the cluster, whichever node they are for. */
 const OF_CLUSTER: ReadonlySet<Remedy['kind']> = new Set(['healFaults', 'unwatchPorts', 'showClients']);
+
+/** The resources whose lack makes clients fail in these ways. */
+const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
+  overloaded: ['watches', 'leases', 'bufferedBytes'],
+  connectionLimit: ['connections'],
+  closed: ['connections'],
+};
 
 export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
@@ -148,7 +158,11 @@ function atCluster({ condition, text: [cause], ofClients }: Finding, status: Clu
   const hasExpired = ({ sample }: MemberStatus) =>
     (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
   const members = condition === 'certificatesExpired' ? status.members.filter(hasExpired) : [];
-  const next = adviceFor(ofClients && isInjected(ofClients, status) ? 'faultInjected' : condition, members, status);
+  const holders = adviceForHolders(status, (ofClients && SCARCE[ofClients.kind]) ?? []);
+  const next =
+    holders.length > 0
+      ? joined(holders)
+      : adviceFor(ofClients && isInjected(ofClients, status) ? 'faultInjected' : condition, members, status);
   const isOutage = ofClients && verdictOf(status).situation.clients.state === 'stopped';
   return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }

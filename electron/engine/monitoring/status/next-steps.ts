@@ -14,6 +14,7 @@ import { type Refusing, wayOut } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
 import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { waysBack } from './ways-back.ts';
+import { adviceForHolders } from './holder-advice.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -115,14 +116,15 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
   diskFull: freeSpace,
   outOfDescriptors: raiseLimit,
   memoryShort: ({ cluster }, status) =>
-    status.cluster.settings?.quotaBytes === undefined
+    adviceForHolders(status, ['leases'])[0] ??
+    (status.cluster.settings?.quotaBytes === undefined
       ? advice('Delete keys and compact the history, or give the hosts more memory.', runbook('quota-reached'))
       : advice(
           'Raise the quota and apply the plan, or delete keys and compact the history.',
           { kind: 'raiseQuota', cluster },
           { kind: 'applyPlan', cluster },
           runbook('quota-reached'),
-        ),
+        )),
   activated: ({ cluster }) =>
     advice(
       'Disarm the alarm that a client has activated.',

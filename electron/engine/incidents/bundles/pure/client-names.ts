@@ -24,6 +24,7 @@ export function withoutClientNames(facts: Facts): Facts {
   const clean = (traffic: Traffic): Traffic => ({
     ...traffic,
     clients: traffic.clients.map(disguised),
+    ...(traffic.holdings && { holdings: traffic.holdings.map(disguised) }),
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });

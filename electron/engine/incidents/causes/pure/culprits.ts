@@ -1,7 +1,11 @@
 /** Names the client, the keys and the foreign program behind a problem, as far as the nodes have recorded them. */
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { type Neighbour, neighbourInWords } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { mergeTraffic, ranked, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  mergeNodesTraffic,
+  ranked,
+  type Traffic,
+} from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { eventsOf, type NodeFacts } from './facts.ts';
 import { during, overlap, sharedMs, widened } from './periods.ts';
@@ -12,11 +16,8 @@ const ROWS = 20;
 const LOOK_MS = 3000;
 
 export function trafficIn(nodes: readonly NodeFacts[], period: Period): Traffic {
-  const windows = nodes.flatMap(({ traffic }) => during(traffic, period));
-  return mergeTraffic(
-    windows.filter((window) => sharedMs(window, period) > 0),
-    ROWS,
-  );
+  const windows = nodes.map(({ traffic }) => during(traffic, period).filter((window) => sharedMs(window, period) > 0));
+  return mergeNodesTraffic(windows, ROWS);
 }
 
 type Row = Traffic['clients' | 'methods' | 'prefixes'][number];
@@ -38,8 +39,8 @@ export function culpritOf(traffic: Traffic, by: (row: Row) => number): { who: st
 }
 
 /** 'mostly api at 10.0.0.7 with KV/Range under "/registry/pods/"'. */
-export function mostly(traffic: Traffic, by: (row: Row) => number): string | undefined {
-  const { who, what } = culpritOf(traffic, by);
+export function mostly(who: string | null, traffic: Traffic, by: (row: Row) => number): string | undefined {
+  const { what } = culpritOf(traffic, by);
   return who === null && what === '' ? undefined : `mostly${who === null ? '' : ` ${who}`}${what}`;
 }
 

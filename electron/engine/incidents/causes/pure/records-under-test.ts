@@ -27,7 +27,14 @@ function healthy(memberSlot: number): NodeRecording {
   const protocol = { believedLeader: 1, hasQuorum: 1, writes: 10, commitP99Ms: 4, fsyncP50Ms: 1, longestSyncMs: 2 };
   const process = { lateMs: 0, longestPauseMs: 1, cpuRunMs: 20, cpuWaitMs: 1 };
   const host = { memoryUsedRatio: 0.3, diskUsedRatio: 0.4, deviceWriteMs: 0.5, deviceBusyRatio: 0.02 };
-  const clients = { okCalls: 10, servedClients: 1, sentBytes: 900, receivedBytes: 900, isMemoryShort: 0 };
+  const clients = {
+    okCalls: 10,
+    limitedCalls: 0,
+    servedClients: 1,
+    sentBytes: 900,
+    receivedBytes: 900,
+    isMemoryShort: 0,
+  };
   const samples = Array.from({ length: 61 }, (_, second) =>
     recordedSampleSchema.parse({
       atUnixMs: at(second),

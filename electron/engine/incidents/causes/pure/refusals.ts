@@ -17,11 +17,15 @@ import { type IndexedFacts, isCurrent, type NodeFacts, type Sample } from './fac
 import { during, episodesOf, lengthOf, periodOf, widened } from './periods.ts';
 import { total } from './statistics.ts';
 import { times } from './words.ts';
+import { adviceToLimit, mainSource, requestRate } from './load-source.ts';
+import { rankings } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 
 /** Clients wait between their attempts. */
 const RETRY_MS = 10_000;
 /** Fewer are a slip, such as a mistyped password. */
 const LEAST_REFUSALS = 3;
+/** A refused client that sends fewer requests per second may be the victim of another. */
+const FLOOD_RATE = 50;
 const COMMON = { refusals: 8, ms: 8000 };
 /** If clients were served in a smaller share of the time, all of them were refused. */
 const SERVED_RATIO = 0.25;
@@ -30,6 +34,8 @@ export type Refusal = ({ readonly call: CallOutcome } | { readonly handshake: Ha
   /** Follows "… was refused 70 times". */
   readonly why: string;
   readonly advice: Advice;
+  /** If the refused client floods the nodes, it should be limited, and then this should be done. */
+  readonly fix?: string;
   /** It also happens on a good day, so it counts only if one client meets it for some time. */
   readonly isCommon?: true;
   readonly symptomOf?: readonly string[];
@@ -61,6 +67,8 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         traffic.clients.every(
           (client) => spareHandshakes(client, traffic.clients) === (client.refusedHandshakes.aborted ?? 0),
         );
+      const busiest = mainSource(traffic.clients, rankings.calls);
+      const isFlood = busiest?.name === who && requestRate(busiest, episode) >= FLOOD_RATE;
       const refused = `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}`;
       return {
         ...periodOf(episode),
@@ -79,7 +87,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
                 ? { text: 'No client was served', weight: weights.allClients }
                 : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
               advice: joined([
-                refusal.advice,
+                isFlood && refusal.fix ? adviceToLimit(busiest, episode, refusal.fix) : refusal.advice,
                 advice('The list of clients has their errors.', { kind: 'showClients' }),
               ]),
             }),

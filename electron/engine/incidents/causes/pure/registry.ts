@@ -9,6 +9,7 @@ import { alarmActivated } from './rules/alarm-activated.ts';
 import { alarmRaised } from './rules/alarm-raised.ts';
 import { catchUp } from './rules/catch-up.ts';
 import { certificatesExpired } from './rules/certificates-expired.ts';
+import { clientHoarding } from './rules/client-hoarding.ts';
 import { clientPortBlocked } from './rules/client-port-blocked.ts';
 import { clientsLoad } from './rules/clients-load.ts';
 import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
@@ -70,6 +71,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   catchUp,
   failover,
   quotaReached,
+  clientHoarding,
   alarmActivated,
   certificatesExpired,
   clientPortBlocked,

@@ -1,9 +1,9 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
-import { clientName } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { bytesOf, rankings } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { clientKey, clientName, totalOf } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { bytesOf, rankings, type Traffic } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../contract/period.ts';
-import { advice } from '../../../../state/failures/pure/advice.ts';
+import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { counted } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
@@ -12,6 +12,9 @@ import { atWorst, eventsOf, type IndexedFacts, isCurrent, type NodeFacts, type S
 import { during, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
+import { adviceToLimit, sourceOfClient, sourceOfRise } from '../load-source.ts';
+import { callsIn } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
@@ -21,8 +24,27 @@ const LASTING_MS = 1500;
 const REST_MS = 3000;
 /** A read is costly if it keeps the node busy for this long at a time. */
 const COSTLY_MS = 100;
+/** Faster calls are not slow, however fast they usually are. */
+const SLOW_CALL_MS = 20;
+/** So many requests at once, at this rate, are a flood even if the records have no calmer time. */
+const FLOOD = { concurrent: 100, perSecond: 500 };
+/** A client with fewer watches gets many events only because of what others write. */
+const MANY_WATCHES = 1000;
 
-const requests = ({ writes, reads, spanMs }: Sample) => (((writes ?? 0) + (reads ?? 0)) * 1000) / spanMs;
+/** Of every kind, except those that a limit refuses. Nodes of earlier releases count only reads and writes of keys. */
+function requests(sample: Sample): number {
+  const calls = totalOf(callsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
+  return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;
+}
+
+/** Many requests wait, and neither for the disk nor for the network. */
+function isFlooded(sample: Sample): boolean {
+  const tookMs = sample.callP50Ms ?? 0;
+  const ioMs = Math.max(sample.fsyncP50Ms ?? 0, ...sample.peers.map(({ roundTripMs }) => roundTripMs ?? 0));
+  const rate = requests(sample);
+  return rate >= FLOOD.perSecond && (rate * tookMs) / 1000 >= FLOOD.concurrent && tookMs > 5 * ioMs;
+}
+
 /** Nodes of earlier releases count only the bytes of writes. */
 const bytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
   (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
@@ -36,15 +58,20 @@ export const clientsLoad: Cause = {
     const mostRequests = limitOver(usually(requests), REQUESTS_PER_SECOND);
     const mostBytes = limitOver(usually(bytes), BYTES_PER_SECOND);
     const slowMs = (usualCommitMs(facts) ?? 0) * SLOWER_RATIO;
+    const usualCallMs = highest(facts.nodes, ({ samples }) => usual(samples, ({ callP99Ms }) => callP99Ms ?? 0));
+    const slowCallMs = Math.max(SLOW_CALL_MS, (usualCallMs ?? 0) * SLOWER_RATIO);
     const busy = facts.nodes.flatMap((node) => {
       const isCostly = costlyReads(node);
       return node.samples.filter(
-        (sample) => requests(sample) >= mostRequests || bytes(sample) >= mostBytes || isCostly(sample),
+        (sample) =>
+          requests(sample) >= mostRequests || bytes(sample) >= mostBytes || isFlooded(sample) || isCostly(sample),
       );
     });
     // Those who read much may write nothing, and the writers may call another node.
     const isSlower = (sample: Sample) =>
       (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
+      (sample.callP99Ms ?? 0) > slowCallMs ||
+      isFlooded(sample) ||
       facts.nodes.some(({ samples }) => during(samples, sample).some((one) => (commitMs(one) ?? 0) > slowMs));
     return episodesOf(busy, REST_MS)
       .filter(
@@ -53,15 +80,16 @@ export const clientsLoad: Cause = {
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
       .map((episode) => {
-        const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests;
+        const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
         const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
         return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
       });
   },
   against: (facts) =>
-    isCurrent(facts)
+    // Under steady heavy load, the records cannot show how fast the cluster would be without it.
+    isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? atWorst(facts, requests, (rate) => {
-          const most = `${Math.round(rate)} requests and ${formatBytes(highest(facts.samples, bytes) ?? 0)} a second`;
+          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} a second`;
           return `Commits did not slow down with a rise in load; a node handled at most ${most}.`;
         })
       : null,
@@ -78,6 +106,8 @@ function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
     return slowest?.method === 'KV/Range' && slowest.tookMs >= pauseMs / 2;
   };
 }
+
+const SEND_LESS = 'make it send fewer and smaller requests';
 
 interface Shape {
   readonly isByCount: boolean;
@@ -100,15 +130,18 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
     ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
     text: `One request of ${caller} moved ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
   };
+  const fix = isRead ? 'make it read in pages, or watch instead of reading again' : SEND_LESS;
   const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
     ...periodOf(period),
     nodes: [],
     text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes) - sent)} a second`}`,
-    remark:
-      isByCount || isByBytes
-        ? mostly(traffic, isByCount ? rankings.calls : rankings.bytes)
-        : caller && `above all ${caller}`,
+    ...(isByCount || isByBytes
+      ? blame(facts, period, { traffic, isByCount, fix })
+      : {
+          remark: caller && `above all ${caller}`,
+          advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, fix),
+        }),
     evidence: [
       ...(example && !isByCount ? [inChart(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)] : []),
       inChart(
@@ -122,11 +155,29 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
         `Up to ${counted(waiting, 'request')} waited at one node.`,
       ),
     ],
-    advice: advice(
-      isRead
-        ? 'Make the client read in pages, or watch instead of reading again.'
-        : 'Slow that client down, or have it send fewer and smaller requests.',
-      { kind: 'showClients' },
-    ),
+  };
+}
+
+/** Bytes of events are the fault of the writer, unless a client multiplies them with its watches. */
+function blame(
+  { nodes }: IndexedFacts,
+  period: Period,
+  { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
+): Pick<Found, 'remark' | 'advice'> {
+  const eventBytes = traffic.methods.find(({ method }) => method === 'Watch/Watch')?.sentBytes ?? 0;
+  const isOfEvents = eventBytes > total(traffic.methods, bytesOf) / 2;
+  const main = sourceOfRise(nodes, period, isByCount ? rankings.calls : rankings.bytes);
+  const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
+  const amount = total(held ?? [], ({ watches }) => watches);
+  if (main && isOfEvents && amount >= MANY_WATCHES) {
+    const excess = { client: main.name, resource: 'watches', amount } as const;
+    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForHolder(excess) };
+  }
+  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
+  const by = isByCount ? rankings.calls : isOfEvents ? received : rankings.bytes;
+  const source = sourceOfRise(nodes, period, by);
+  return {
+    remark: mostly(source?.name ?? null, traffic, by),
+    advice: adviceToLimit(source, period, isOfEvents ? SEND_LESS : fix),
   };
 }

@@ -1,16 +1,29 @@
-/** The keys and their history had filled the quota: the operator's, or what the host can spare. */
+/** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
 
-import { advice } from '../../../../state/failures/pure/advice.ts';
+import { advice, joined } from '../../../../state/failures/pure/advice.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
-import { type Cause, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
+import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
-import { wasAway } from '../facts.ts';
-import { endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
+import { type IndexedFacts, wasAway } from '../facts.ts';
+import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
+import { excessesIn, formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { isConsole } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { Period } from '../../../../../contract/period.ts';
+import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
+import { mainSource } from '../load-source.ts';
+import { highest, total } from '../statistics.ts';
 
-/** Whoever wrote most in this time before has filled it. */
-const FILLING_MS = 60_000;
+/** A writer is named only if it sent this share of the database's size in this time before. */
+const FILLING = { ratio: 0.05, ms: 300_000 };
+/** For nodes that do not record their size. */
+const SMALLEST_QUOTA_BYTES = 16 * 2 ** 20;
+/** What a node counts for a lease without keys. */
+const LEASE_BYTES = 500;
+const WRITES = new Set(['KV/Put', 'KV/Txn']);
+
+const runbook = { kind: 'readRunbook', runbook: 'quota-reached' } as const;
 
 export const quotaReached: Cause = {
   title: 'Quota reached',
@@ -24,10 +37,7 @@ export const quotaReached: Cause = {
     ).map((episode) => {
       const full = [...new Set(episode.parts.map(({ node }) => node))];
       const isAll = facts.nodes.every((node) => full.includes(node) || node.problem !== null || wasAway(node, episode));
-      const filled = mostly(
-        trafficIn(facts.nodes, endingAt(episode.fromUnixMs, FILLING_MS)),
-        (row) => row.receivedBytes,
-      );
+      const filled = filledByLeases(facts, episode) ?? filledByKeys(facts, episode);
       const told = full.flatMap((node) =>
         alarmsFor(node, 'quotaReached')
           .filter((alarm) => overlap(alarm, episode))
@@ -36,11 +46,8 @@ export const quotaReached: Cause = {
       return {
         ...periodOf(episode),
         nodes: isAll ? [] : full,
-        text: `the keys and their history filled the quota${isAll ? '' : ` of ${namesOf(full)}`}`,
-        remark: remarks(
-          filled && `the writes before were ${filled}`,
-          ...full.map((node) => neighbourOf(node, episode, 'memory')),
-        ),
+        text: `${filled.text} filled the quota${isAll ? '' : ` of ${namesOf(full)}`}`,
+        remark: remarks(filled.remark, ...full.map((node) => neighbourOf(node, episode, 'memory'))),
         harm: isAll
           ? { text: 'Puts were refused', weight: weights.allClients }
           : { text: `Puts through ${namesOf(full)} were refused`, weight: weights.oneNode },
@@ -48,12 +55,55 @@ export const quotaReached: Cause = {
           ...told.slice(0, 1),
           inChart(episode, nodeSeries(full, 'residentBytes'), `Memory of ${namesOf(full)}.`),
         ],
-        advice: advice('Delete what is not needed and compact the history, or raise the quota.', {
-          kind: 'readRunbook',
-          runbook: 'quota-reached',
-        }),
+        advice: filled.advice,
       };
     }),
   against: ({ samples }) =>
     samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'Every node stayed below its quota.' : null,
 };
+
+type Filling = Pick<Found, 'text' | 'remark' | 'advice'>;
+
+const samplesIn = ({ nodes }: IndexedFacts, period: Period) => nodes.flatMap(({ samples }) => during(samples, period));
+const sizeIn = (facts: IndexedFacts, period: Period) =>
+  highest(samplesIn(facts, period), ({ storeBytes }) => storeBytes) ?? SMALLEST_QUOTA_BYTES;
+
+function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
+  const { holdings = [] } = trafficIn(facts.nodes, { ...period, fromUnixMs: period.fromUnixMs - 10_000 });
+  const holder = excessesIn(holdings).find(({ resource }) => resource === 'leases');
+  const amount = highest(samplesIn(facts, period), ({ leases }) => leases) ?? 0;
+  const ratio = (amount * LEASE_BYTES) / sizeIn(facts, period);
+  if (holder === undefined && ratio < 0.5) return null;
+  return {
+    text: `${formatHeld({ resource: 'leases', amount })}${ratio < 0.5 ? ' and the keys' : ''}`,
+    remark: holder && `${holder.client} held ${formatHeld(holder)}`,
+    advice: holder
+      ? joined([adviceForHolder(holder), advice('If the leases are needed, raise the quota.', runbook)])
+      : advice('Revoke the leases that are not needed, or raise the quota.', { kind: 'showClients' }, runbook),
+  };
+}
+
+function filledByKeys(facts: IndexedFacts, period: Period): Filling {
+  const traffic = trafficIn(facts.nodes, endingAt(period.fromUnixMs, FILLING.ms));
+  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
+  const source = mainSource(traffic.clients, received);
+  // The lists do not say who called which method, so the bytes of all other methods may be this client's.
+  const otherBytes = total(
+    traffic.methods.filter(({ method }) => !WRITES.has(method)),
+    received,
+  );
+  const writtenBytes = total(source?.rows ?? [], received) - otherBytes;
+  const text = 'the keys and their history';
+  const free = advice('Delete what is not needed and compact the history, or raise the quota.', runbook);
+  if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
+  const block = advice(`Block ${source.name} if it keeps writing.`, {
+    kind: 'limitClient',
+    client: source.name,
+    rate: 0,
+  });
+  return {
+    text,
+    remark: `the writes before were ${mostly(source.name, traffic, received)}`,
+    advice: source.rows.some(isConsole) ? free : joined([block, free]),
+  };
+}

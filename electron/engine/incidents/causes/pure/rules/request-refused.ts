@@ -14,14 +14,19 @@ const refusals: readonly Refusal[] = [
   {
     call: 'overloaded',
     why: 'too many requests waited, or the answer was too costly',
-    advice: advice('Make the client read in pages, and send fewer requests at once.', runbook),
-    symptomOf: ['slowDisk', 'majorityGone'],
+    advice: advice(
+      'Find the client that sends or holds the most; it need not be the client that was refused.',
+      runbook,
+    ),
+    fix: 'make it read in pages, send fewer requests at once, and wait before it retries',
+    symptomOf: ['slowDisk', 'majorityGone', 'clientHoarding'],
   },
   {
     call: 'rejected',
     isCommon: true,
     why: 'the request cannot be met, as for a compacted revision, an expired lease or a bad argument',
     advice: advice("The client's log has the error. Make it stop repeating the request.", runbook),
+    fix: 'make it stop repeating the request; its log has the error',
   },
   {
     call: 'internal',
@@ -33,6 +38,7 @@ const refusals: readonly Refusal[] = [
     handshake: 'overLimit',
     why: 'the node had too many connections',
     advice: advice('Find the client that holds too many connections.', runbook),
+    symptomOf: ['clientHoarding'],
   },
 ];
 

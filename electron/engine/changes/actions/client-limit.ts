@@ -1,0 +1,151 @@
+/** Limits the request rate of a client for some time, or removes the limit. The nodes pass it on to each other. */
+import { clientName, isConsole, selectorsOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  formatLimit,
+  type LimitOrder,
+  MAX_CLIENT_LIMITS,
+} from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
+import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
+import { connectivityNow } from '../../monitoring/status/connectivity.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { Outcome } from '../runner/change.ts';
+import { awaitReports } from '../runner/follow.ts';
+import type { ActionKind, ActionOf, ActionPort } from './action-kind.ts';
+
+const MAX_NAMED_CLIENTS = 5;
+
+export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
+  recordedAs: 'clientLimit',
+  title: (_, { client, rate, durationMs }) =>
+    `${rate === 0 ? `Block ${client}` : `Limit ${client} to ${rate}/s`} for ${formatDuration(durationMs)}`,
+  words: (_, { rate }) => ({ run: rate === 0 ? 'Block the client' : 'Limit the client' }),
+  alias: 'throttle block rate',
+  offers: () => [],
+  consequence: (status, { client, rate, durationMs }) => ({
+    refusals: [...unreachable(status), ...refusalsOfLimit(status, client)],
+    warnings: [
+      describeMatches(status, client),
+      rate === 0
+        ? 'All its requests are refused with "too many requests". Its watches and its waits for locks are cancelled.'
+        : 'Requests over the rate are refused with "too many requests". Its existing watches stay open.',
+      'It can still renew its leases, so it keeps the locks that it holds.',
+      ...limitsOf(status)
+        .filter((limit) => limit.client === client)
+        .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
+    ],
+    runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' at all nodes together'}`),
+    undo: `Remove the limit. It expires after ${formatDuration(durationMs)}.`,
+    after: connectivityNow(status),
+  }),
+  // The client may be what holds up another change.
+  waitsForNobody: true,
+  run: (port, { signal }, action) =>
+    send(
+      port,
+      { ...action, ttlMs: action.durationMs, signal },
+      `${action.client} is ${formatLimit(action.rate)} for ${formatDuration(action.durationMs)}.`,
+    ),
+};
+
+export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
+  recordedAs: 'clientLimit',
+  title: (_, { client }) => `Remove the limit on ${client}`,
+  words: () => ({ run: 'Remove the limit' }),
+  alias: 'unblock throttle rate client',
+  offers: (status) =>
+    limitsOf(status).map(({ client }) => ({ kind: 'clientUnlimit', clusterId: status.cluster.clusterId, client })),
+  consequence: (status, { client }) => {
+    const limited = limitsOf(status).map((limit) => limit.client);
+    const others = limited.filter((one) => one !== client);
+    return {
+      refusals: unreachable(status),
+      warnings: [
+        ...(limited.includes(client) ? [] : [`No node reports a limit on "${client}".`]),
+        ...(others.length === 0 ? [] : [`Other limits stay in effect: ${listed(others.map((one) => `"${one}"`))}.`]),
+      ],
+      runs: onEachNode(status, `remove the limit on ${client}`),
+      undo: 'Set the limit again.',
+      after: connectivityNow(status),
+    };
+  },
+  waitsForNobody: true,
+  run: (port, { signal }, action) =>
+    send(port, { ...action, rate: 0, ttlMs: 0, signal }, `There is no limit on "${action.client}" now.`),
+};
+
+const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
+const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
+
+function onEachNode(status: ClusterStatus, what: string) {
+  return enforcing(status).map((member) => ({ host: hostOf(status, member), what: `${member.name}: ${what}` }));
+}
+
+function unreachable(status: ClusterStatus): Advice[] {
+  if (enforcing(status).length > 0) return [];
+  const text = 'No running node supports limits on clients. Start the nodes, or upgrade them.';
+  return [advice(text, { kind: 'showStatus', cluster: status.cluster.name })];
+}
+
+function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
+  if (client.startsWith(CONSOLE_USER)) return ['A console cannot be limited. Choose another client.'];
+  if (limitsOf(status).filter((limit) => limit.client !== client).length >= MAX_CLIENT_LIMITS)
+    return [`A cluster can have ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
+  const older = status.members.filter(({ sample }) => sample && !sample.serving?.limits).map(({ name }) => name);
+  if (older.length === 0) return [];
+  const text = `The release on ${listed(older)} cannot enforce a limit. Apply the plan to upgrade the cluster.`;
+  return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
+}
+
+/** Samples list only the busiest clients and the largest holders. */
+function describeMatches({ members }: ClusterStatus, selector: string): string {
+  const seen = members.flatMap(({ sample }) => [
+    ...(sample?.clients?.top ?? []),
+    ...(sample?.serving?.largeHolders ?? []),
+  ]);
+  const names = new Set(seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector)).map(clientName));
+  return names.size === 0
+    ? `None of the busiest clients of the last minute matches "${selector}". Check the name in the list of clients.`
+    : `It applies to every client that matches "${selector}", including ${listed([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
+}
+
+type Order = Omit<LimitOrder, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
+
+async function send(
+  { nodes }: ActionPort,
+  { clusterId, signal, client, rate, ttlMs }: Order,
+  done: string,
+): Promise<Outcome> {
+  const before = nodes.status(clusterId);
+  const order = { client, rate, ttlMs, version: Math.round(before.nowUnixMs) };
+  const asked = enforcing(before);
+  const answers = await Promise.allSettled(
+    asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
+  );
+  const confirming = (status: ClusterStatus) =>
+    enforcing(status).filter(({ sample }) => {
+      const limit = sample?.serving?.limits?.find((one) => one.client === client);
+      return ttlMs === 0 ? limit === undefined : limit?.rate === rate;
+    });
+  const [first] = answers;
+  if (first === undefined || answers.every(({ status }) => status === 'rejected')) {
+    const cause = first?.status === 'rejected' ? ` ${failureOf(first.reason).message}` : '';
+    return { state: 'unknown', outcome: `No node has confirmed the change.${cause} Run it again.` };
+  }
+  const after = await awaitReports(
+    nodes,
+    { clusterId, signal },
+    (now) => confirming(now).length === enforcing(now).length,
+  );
+  const notes = after.members.flatMap(({ nodeId, name }) => {
+    const answer = answers[asked.findIndex((one) => one.nodeId === nodeId)];
+    if (answer?.status === 'fulfilled')
+      return answer.value.isStored ? [] : `${name} could not store this; after a restart it must learn it from a peer.`;
+    if (confirming(after).some((one) => one.nodeId === nodeId)) return [];
+    return `${name} has not confirmed this; it learns of it when it connects to a peer.`;
+  });
+  return [done, ...notes].join(' ');
+}

@@ -1,0 +1,71 @@
+/** Finds the client behind a load, and the limit that ends it. */
+import {
+  applicationOf,
+  type Client,
+  clientKey,
+  clientName,
+  isConsole,
+} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
+import { trafficIn } from './culprits.ts';
+import type { NodeFacts } from './facts.ts';
+import { endingAt, lengthOf } from './periods.ts';
+import { total } from './statistics.ts';
+
+/** What a client sent in this time before a load is its usual traffic. */
+const BASELINE_MS = 60_000;
+/** The list that ends this close to a load may already contain it. */
+const WINDOW_MS = 5000;
+const MAX_ADVISED_RATE = 100;
+
+type Row = Traffic['clients'][number];
+
+export interface Source {
+  /** Selects it in a limit. */
+  readonly name: string;
+  readonly rows: readonly Row[];
+}
+
+/** The application that has more than half of the total. It is named with its address if one address has nearly all. */
+export function mainSource(rows: readonly Row[], by: (row: Row) => number): Source | null {
+  const named = rows.filter(({ address }) => address !== '');
+  for (const [application, same] of Map.groupBy(named, (row) => applicationOf(row) || row.address)) {
+    if (total(same, by) <= total(rows, by) / 2) continue;
+    const main = same.find((row) => by(row) >= 0.8 * total(same, by));
+    return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
+  }
+  return null;
+}
+
+/** By the rise of each client, so that one which has always been busy is not blamed. */
+export function sourceOfRise(nodes: readonly NodeFacts[], period: Period, by: (row: Row) => number): Source | null {
+  const before = trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS));
+  const now = trafficIn(nodes, period);
+  const usual = new Map(before.clients.map((row) => [clientKey(row), (by(row) * now.spanMs) / before.spanMs]));
+  return mainSource(now.clients, (row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0)));
+}
+
+export function sourceOfClient(client: Client, { clients }: Traffic): Source {
+  return { name: clientName(client), rows: clients.filter((row) => clientKey(row) === clientKey(client)) };
+}
+
+export const requestRate = ({ rows }: Source, period: Period) =>
+  (total(rows, rankings.calls) * 1000) / lengthOf(period);
+
+/** A tenth of the rate at which it was served. `fix` continues "Then". */
+export function adviceToLimit(source: Source | null, period: Period, fix: string): Advice {
+  if (source === null) return advice(`Find the busiest clients and limit them. Then ${fix}.`, { kind: 'showClients' });
+  if (source.rows.some(isConsole))
+    return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
+  const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);
+  // A few costly requests are ended only by a block.
+  const rate =
+    requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
+  return advice(
+    `${rate === 0 ? 'Block' : 'Limit'} ${source.name}. Then ${fix}.`,
+    { kind: 'limitClient', client: source.name, rate },
+    { kind: 'showClients' },
+  );
+}

@@ -1,0 +1,108 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { Usage } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { Holding } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { withoutClientNames } from '../../../bundles/pure/client-names.ts';
+import { explain } from '../explain.ts';
+import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
+
+beforeEach(calmDown);
+
+const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
+const holds = (held: Partial<Holding>): Holding => ({
+  ...client('leaky'),
+  connections: 3,
+  watches: 0,
+  leases: 0,
+  bufferedBytes: 0,
+  ...held,
+});
+const sent = (name: string, method: string, usage: Partial<Usage> & { address?: string }) => ({
+  ...client(name),
+  method,
+  calls: { ok: 10 },
+  receivedBytes: 0,
+  sentBytes: 0,
+  refusedHandshakes: {},
+  lastFailure: null,
+  ...usage,
+});
+
+/** The lists of node-2 for the ten seconds up to this one. */
+function record(second: number, rows: ReturnType<typeof sent>[], ...holdings: Holding[]): void {
+  const lists = { clients: rows, methods: rows, prefixes: [], slowest: [], largest: [], holdings };
+  (node(2).traffic ??= []).push({ atUnixMs: at(second), spanMs: 10_000, ...lists });
+}
+
+const sentence = () => explain(facts).sentence;
+const advised = () =>
+  explain(facts).causes.flatMap(({ remedies = [] }) =>
+    remedies.flatMap(({ kind, client: name, rate = '' }) => (name ? `${kind} ${name} ${rate}`.trim() : [])),
+  );
+
+test('refused watches are blamed on the client that holds the others, whose name a bundle hides', () => {
+  suffer([2], { overloadedCalls: 1 });
+  record(
+    30,
+    [sent('tidy', 'Watch/Watch', { calls: { overloaded: 10 } })],
+    holds({ watches: 114_000, excessive: ['watches'] }),
+  );
+  expect(named()).toEqual(['clientHoarding']);
+  expect(sentence()).toContain('leaky at 10.0.0.7 held 114,000 watches');
+  expect(advised()).toEqual(['limitClient leaky at 10.0.0.7 0']);
+  expect(JSON.stringify(withoutClientNames(facts).nodes[1]?.traffic?.[0]?.holdings)).not.toContain('leaky');
+});
+
+test.each([
+  [1, []],
+  [90, ['limitClient api at 10.0.0.7 1']],
+])('a client that is refused %i times per second gets the advice %j', (rate, expected) => {
+  suffer([2], { overloadedCalls: rate });
+  record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: rate * 10 } })]);
+  expect(advised()).toEqual(expected);
+});
+
+test('lease grants are load, and an application at several addresses is named as one', () => {
+  suffer([2], { okCalls: 6883, callP99Ms: 150 });
+  record(
+    30,
+    ['a', 'b', 'c'].map((address) => sent('jobs', 'Lease/LeaseGrant', { address, calls: { ok: 23_000 } })),
+  );
+  expect(sentence()).toContain('mostly jobs with Lease/LeaseGrant');
+  expect(advised()).toEqual(['limitClient jobs 100']);
+});
+
+test('a client that has always been busy is not blamed for a rise', () => {
+  suffer([2], { okCalls: 900, commitP99Ms: 150 });
+  const steady = sent('steady', 'KV/Range', { calls: { ok: 5000 } });
+  record(10, [steady]);
+  record(30, [steady, sent('batch', 'KV/Put', { calls: { ok: 4000 } })]);
+  expect(advised()).toEqual(['limitClient batch at 10.0.0.7 40']);
+});
+
+test.each([
+  [5, 'limitClient writer at 10.0.0.7 1'],
+  [5000, 'limitClient leaky at 10.0.0.7 0'],
+])('a flood of events to %i watches ends with %s', (watches, expected) => {
+  suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
+  const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 400e6 / watches });
+  record(30, [writer, sent('leaky', 'Watch/Watch', { sentBytes: 400e6 })], holds({ watches }));
+  expect(advised()).toEqual([expected]);
+});
+
+test('leases that fill the quota are named with their holder, not with the last writer', () => {
+  suffer(slots, { isMemoryShort: 1, leases: 32_000, storeBytes: 17e6 });
+  record(20, [sent('tidy', 'KV/Put', { receivedBytes: 1e6 })], holds({ leases: 32_000, excessive: ['leases'] }));
+  expect(sentence()).toContain('32,000 leases filled the quota (leaky at 10.0.0.7 held');
+  expect(sentence()).not.toContain('tidy');
+  expect(advised()).toContain('revokeLeases leaky at 10.0.0.7');
+});
+
+test.each([
+  ['KV/Put', 10e6, true],
+  ['KV/Put', 0.4e6, false],
+  ['KV/Range', 10e6, false],
+])('%s of %i bytes before a full quota is blamed: %s', (method, receivedBytes, isBlamed) => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(20, [sent('api', method, { receivedBytes })]);
+  expect(sentence().includes('api at')).toBe(isBlamed);
+});

@@ -1,0 +1,73 @@
+/** One application held a large part of the room for watches, leases, connections or buffers. */
+import {
+  excessesIn,
+  formatHeld,
+  type Resource,
+} from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
+import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import { trafficIn } from '../culprits.ts';
+import type { Sample } from '../facts.ts';
+import { during, episodesOf, periodOf } from '../periods.ts';
+import { total } from '../statistics.ts';
+import { times } from '../words.ts';
+
+/** Holdings are recorded every five seconds, so they may have lasted this much longer. */
+const WINDOW_MS = 5000;
+
+const charts = {
+  watches: 'watchers',
+  leases: 'leases',
+  connections: 'connections',
+  bufferedBytes: 'residentBytes',
+} as const satisfies Record<Resource, string>;
+
+export const clientHoarding: Cause = {
+  title: 'Resources held by a client',
+  brief: () => 'a client held too much',
+  explainsNothing: true,
+  find: (facts) => {
+    const windows = facts.nodes.flatMap(({ traffic }) =>
+      traffic.flatMap((window) =>
+        excessesIn(window.holdings ?? []).map(({ resource }) => ({ ...periodOf(window), resource })),
+      ),
+    );
+    return [...Map.groupBy(windows, ({ resource }) => resource)].flatMap(([resource, same]) =>
+      episodesOf(same, WINDOW_MS).flatMap((episode) => {
+        const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
+        const what = resource === 'connections' ? 'connections' : 'requests';
+        const refusals = (sample: Sample) =>
+          what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;
+        const refused = total(during(facts.samples, period), refusals);
+        return excessesIn(trafficIn(facts.nodes, episode).holdings ?? [])
+          .filter((excess) => excess.resource === resource)
+          .map((excess) => ({
+            ...period,
+            nodes: [],
+            text: `the client ${excess.client} held ${formatHeld(excess)}`,
+            remark: refused > 0 ? `${what} were refused ${times(refused)} for lack of room` : undefined,
+            ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
+            evidence: [
+              inChart(
+                period,
+                nodeSeries(facts.nodes, charts[resource]),
+                `${formatHeld(excess)} took a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
+              ),
+            ],
+            advice: adviceForHolder(excess),
+          }));
+      }),
+    );
+  },
+  against: (facts) => {
+    // The lists are not kept as long as the samples, and earlier releases record no holdings.
+    const isRecorded = facts.nodes.every(({ traffic, samples }) => {
+      const own = during(samples, facts);
+      if (own.length === 0 || own.some(({ limitedCalls }) => limitedCalls === null)) return false;
+      return (
+        during(traffic, facts).length > 0 || own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)
+      );
+    });
+    return isRecorded ? 'No client held a large part of the room for watches, leases, connections or buffers.' : null;
+  },
+};

@@ -1,0 +1,146 @@
+/** Two applications at one client port: what each holds, who is refused first, and what a limit does. */
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import {
+  type ClientBounds,
+  createClientServer,
+  defaultClientBounds,
+} from '../../../../cluster-node/server/api/client-server.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  type KeyPair,
+  userLeaf,
+} from '../../../../electron/engine/state/certificates/certificates.ts';
+import { AnyClient, base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
+import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { createTestCluster } from '../../../fixtures/test-cluster.ts';
+import { until } from '../../../fixtures/until.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
+
+const refused = { code: 8, message: 'etcdserver: too many requests' };
+const key = base64('a/1');
+const watch = { create_request: { key } };
+const block = { client: 'leaky', rate: 0, ttlMs: 600_000, version: 1 };
+
+async function connect(authority: KeyPair, port: number, name: string) {
+  const { certificate: cert, key } = await issue(authority, userLeaf(name), Date.now());
+  const client = new AnyClient({
+    endpoint: `https://127.0.0.1:${port}`,
+    tls: { ca: authority.certificate, cert, key },
+  });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function serve(bounds: Partial<ClientBounds> = {}) {
+  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const { certificate: cert, key } = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const node = new SingleMachinePort();
+  node.recordChanges = true;
+  const server = createClientServer(
+    node,
+    { ca: authority.certificate, cert, key },
+    { ...defaultClientBounds, ...bounds },
+  );
+  const port = await server.listen({ host: '127.0.0.1', port: 0 });
+  onTestFinished(() => server.close(10));
+  const as = (name: string) => connect(authority, port, name);
+  const heldBy = (name: string) => node.meter.traffic(0).holdings?.find(({ certificate }) => certificate === name);
+  return { node, sharing: server.sharing, as, heldBy, leaky: await as('leaky'), tidy: await as('tidy') };
+}
+
+describe.each(['grpc', 'json'] as const)('by %s', (way) => {
+  test('a block refuses requests and frees watches, keeps leases, spares others, and can be removed', async () => {
+    const { node, sharing, leaky, tidy, heldBy } = await serve();
+    const { ID } = await leaky.must('lease/grant', { TTL: '2' }, { way });
+    const events = leaky.answers('watch', watch, { way });
+    await events.next();
+    expect(heldBy('leaky')).toMatchObject({ watches: 1, leases: 1 });
+    sharing.limits.set(block);
+    expect((await events.next()).value).toEqual(refused);
+    await until('the end of the watch', () => node.watches.size === 0);
+    expect(heldBy('leaky')).toMatchObject({ watches: 0 });
+    const calls = Object.entries({
+      'kv/put': { key },
+      watch,
+      'lock/lock': { name: key, lease: ID },
+      'maintenance/snapshot': {},
+    });
+    expect(await Promise.all(calls.map(([path, request]) => leaky.call(path, request, { way })))).toEqual(
+      calls.map(() => refused),
+    );
+    expect(node.meter.sample(0)).toMatchObject({ total: { calls: { limited: 5 } }, failedMsAgo: null });
+    expect(Number((await leaky.must('lease/keepalive', { ID }, { way }))['TTL'])).toBeGreaterThan(0);
+    await tidy.must('kv/put', { key }, { way });
+    sharing.limits.set({ ...block, ttlMs: 0 });
+    await leaky.must('kv/put', { key }, { way });
+  });
+
+  test("a quiet client's put passes those that another client has waiting", async () => {
+    const { node, sharing, leaky, tidy } = await serve();
+    await tidy.must('kv/range', { key }, { way });
+    const propose = node.propose.bind(node);
+    const disk = Promise.withResolvers<void>();
+    node.propose = (...args) =>
+      args[2]?.author?.includes('leaky') ? disk.promise.then(() => propose(...args)) : propose(...args);
+    const flood = Array.from({ length: 40 }, () => leaky.must('kv/put', { key }, { way }));
+    await until('the queue', () => sharing.queuedRequests === 8);
+    await tidy.must('kv/put', { key }, { way });
+    disk.resolve();
+    await Promise.all(flood);
+  });
+});
+
+test('a limit on a user spares another user of the same connection', async () => {
+  const { sharing, tidy } = await serve();
+  await enableAuth(tidy);
+  const root = await tidy.login('root', 'secret of root');
+  const token = await tidy.login('alice', 'secret of alice');
+  sharing.limits.set({ ...block, client: 'alice' });
+  expect(await tidy.call('kv/put', { key }, { token })).toEqual(refused);
+  await tidy.must('kv/put', { key }, { token: root });
+});
+
+test('a leak of watches is named, and leaves room for the watches of others', async () => {
+  const { leaky, tidy, heldBy } = await serve({ keptBytes: 4_000_000 });
+  const large = { create_request: { key, range_end: base64('z'.repeat(10_000)) } };
+  while (!(await leaky.answers('watch', large).next()).value?.['canceled']);
+  expect((await tidy.must('watch', large))['canceled']).toBeUndefined();
+  expect(heldBy('leaky')).toMatchObject({ watches: 159, excessive: ['watches'] });
+  expect(heldBy('tidy')?.excessive).toBeUndefined();
+});
+
+test('a leak of leases is stopped before it fills the quota', async () => {
+  const { node, leaky, tidy, heldBy } = await serve();
+  node.quotaBytes = 100_000;
+  while (!('code' in (await leaky.call('lease/grant', { TTL: '600' }))))
+    expect(node.machine.held.totalBytes).toBeLessThan(90_000);
+  await tidy.must('lease/grant', { TTL: '600' });
+  expect(heldBy('leaky')).toMatchObject({ leases: node.machine.leases.size - 1, excessive: ['leases'] });
+});
+
+test('a leak of connections leaves room for others, and a block closes most of them', async () => {
+  const { sharing, as, heldBy, node } = await serve({ connections: 48 });
+  while (!node.meter.totals().refusedHandshakes.overLimit)
+    await (await as('leaky')).call('kv/range', { key }).catch(() => null);
+  expect(heldBy('leaky')).toMatchObject({ connections: 45, excessive: ['connections'] });
+  await (await as('tidy')).must('kv/range', { key });
+  sharing.limits.set(block);
+  await until('fewer connections', () => heldBy('leaky')?.connections === 8);
+});
+
+test('a limit that one node is given reaches the others, and holds at a node that restarts alone', async () => {
+  const cluster = await createTestCluster(2);
+  onTestFinished(() => cluster.close());
+  await cluster.begin();
+  const [first, second] = [cluster.node(1), cluster.node(2)];
+  await first.admin('limitClient', block);
+  await until('the limit at the peer', async () => (await second.sample()).serving?.limits?.length === 1);
+  await Promise.all([first.kill(), second.kill()]);
+  first.start();
+  await until('the restart', () => first.sample());
+  const leaky = await connect(cluster.authority, first.member.clientPort, 'leaky');
+  expect(await leaky.call('kv/range', { key, serializable: true })).toEqual(refused);
+});
