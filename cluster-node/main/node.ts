@@ -13,7 +13,6 @@ import { listenForMetrics } from '../server/api/plain/metrics-listener.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { metricsListenerOf } from '../shared/contract/cluster/cluster-settings.ts';
-import type { MemberAddress } from '../shared/contract/cluster/node-config.ts';
 import type { NodeGlance } from '../shared/contract/calls/sample.ts';
 import { explainListen } from '../server/net/listen.ts';
 import { createLoop } from './node-loop.ts';
@@ -67,7 +66,6 @@ export class SynodNode {
   /** Identifies this run of the node. */
   readonly #boot = randomInt(1, 2 ** BOOT_BITS - 1);
   readonly #parts: NodeParts;
-  readonly #self: MemberAddress;
   readonly #memory: MemoryWatch;
   readonly #faults: NodeFaults;
   readonly #logDisk: LogDisk;
@@ -99,7 +97,6 @@ export class SynodNode {
     const { loaded, recovered, membership, snapshots, eventLog, alarms } = parts;
     const { config, self } = loaded;
     this.#parts = parts;
-    this.#self = self;
     // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
     const submit = (input: Input) => this.#loop.submit(input);
     this.#memory = new MemoryWatch({
@@ -228,12 +225,24 @@ export class SynodNode {
     this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
     this.#sharing = startSharing(parts, { sharing: this.#clients.sharing, loop: this.#loop, links: this.#links });
     this.#serving = new ServingWatch({ ...parts, status: following.status, limits: this.#clients.sharing.limits });
-    this.#sampler = this.#startRecording();
+    this.#sampler = startRecording(parts, { boot: this.#boot, port: this.#port }, () => ({
+      core: this.#loop.status(),
+      ...this.#port.takeFigures(),
+      dataBytes: parts.storage.dataBytes,
+      inMaintenance: this.#turns.holder,
+      isDiskFull: this.#logDisk.isFull,
+      isMemoryShort: this.#memory.isShort,
+      serving: this.#serving.report(),
+    }));
     const glance = () => this.#glance();
     this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
     this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
     this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, links: this.#links, gate, filter });
-    parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
+    parts.diskEvents.on('durable', (upTo, tookMs) => {
+      this.#parts.meters.onSync(tookMs);
+      this.#health.onSync(tookMs);
+      this.#files.onWritten(upTo);
+    });
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);
       // While nothing becomes durable this node must not lead.
@@ -243,7 +252,7 @@ export class SynodNode {
 
   async open(): Promise<void> {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
-    const { clientPort, peerPort } = this.#self;
+    const { clientPort, peerPort } = this.#parts.loaded.self;
     const { peer, client: host } = this.#parts.loaded.listen;
     this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
@@ -346,12 +355,6 @@ export class SynodNode {
     return { machine: this.#state.machine, configuration: this.#parts.membership.configuration };
   }
 
-  #onDurable(upTo: number, tookMs: number): void {
-    this.#parts.meters.onSync(tookMs);
-    this.#health.onSync(tookMs);
-    this.#files.onWritten(upTo);
-  }
-
   #onSuperseded(generationId: string): void {
     if (this.#isStopping) return;
     this.#isStopping = this.#port.isStopping = true;
@@ -359,22 +362,10 @@ export class SynodNode {
     this.#parts.onSuperseded(generationId);
   }
 
-  #startRecording(): RecorderSampler {
-    return startRecording(this.#parts, { boot: this.#boot, port: this.#port }, () => ({
-      core: this.#loop.status(),
-      ...this.#port.takeFigures(),
-      dataBytes: this.#parts.storage.dataBytes,
-      inMaintenance: this.#turns.holder,
-      isDiskFull: this.#logDisk.isFull,
-      isMemoryShort: this.#memory.isShort,
-      serving: this.#serving.report(),
-    }));
-  }
-
   #glance(): NodeGlance {
     return nodeGlance({
       ...this.#parts,
-      self: this.#self,
+      self: this.#parts.loaded.self,
       version: VERSION,
       process: { pid: process.pid, residentBytes: residentBytes() },
       core: this.#loop.status(),

@@ -39,10 +39,10 @@ groups:
       - record: job:synod_client_failures:ratio_rate1m
         expr: |
           (
-            sum by (job) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled"}[1m]))
+            sum by (job) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[1m]))
             + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
           ) / (
-            sum by (job) (rate(synod_client_calls_total{outcome!="cancelled"}[1m]))
+            sum by (job) (rate(synod_client_calls_total{outcome!~"cancelled|limited"}[1m]))
             + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
           )
 
@@ -55,7 +55,7 @@ groups:
           runbook: clients-not-served
 
       - alert: SynodCallsFail
-        expr: sum by (job, outcome) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled"}[2m])) > 0.1
+        expr: sum by (job, outcome) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[2m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -111,6 +111,7 @@ export class FairSharing {
     const run = (request: Uint8Array, call: Call, release: () => void) => {
       let answer: Answer | Promise<Answer> | undefined;
       try {
+        if (isGrant && !this.leases.mayGrant(call.counted.who.key, nowMs())) fail(etcdErrors.tooManyRequests);
         return (answer = method(request, call));
       } finally {
         if (holdsSeat && answer instanceof Promise) answer.then(release, release);
@@ -121,8 +122,10 @@ export class FairSharing {
       const { counted } = call;
       if (isExempt(counted)) return method(request, call);
       const { who, startedAtMs } = counted;
-      if (!this.admits(counted, startedAtMs) || (isGrant && !this.leases.mayGrant(who.key, startedAtMs)))
+      if (!this.admits(counted, startedAtMs)) {
+        call.discard?.();
         return refuseLater(call.timeoutMs);
+      }
       this.#note(who.key, startedAtMs);
       const seats = 1 + Math.floor(request.length / SEAT_BYTES);
       if (lane.enter(seats, startedAtMs)) return run(request, call, () => lane.leave(seats));

@@ -39,6 +39,8 @@ export interface Call {
    * cannot hold it or the client is gone. The bytes are returned when the stream closes.
    */
   readonly keepAnswer: (bytes: number) => boolean;
+  /** Frees the memory of a request that only waits for its refusal. */
+  readonly discard?: () => void;
 }
 
 export type Answer = Uint8Array | LongAnswer;
@@ -174,7 +176,13 @@ class UnaryCall implements StreamListener {
     this.#stream = stream;
     this.#method = call.method;
     const { caller, counted, timeoutMs } = call;
-    this.#call = { caller, counted, timeoutMs, keepAnswer: (bytes) => this.#keepAnswer(bytes) };
+    this.#call = {
+      caller,
+      counted,
+      timeoutMs,
+      keepAnswer: (bytes) => this.#keepAnswer(bytes),
+      discard: () => this.#discard(),
+    };
     this.#room = call.room;
     this.#reader = new FrameReader(call.maxMessageBytes);
   }
@@ -231,6 +239,11 @@ class UnaryCall implements StreamListener {
 
   #fail(error: unknown): void {
     endWithStatus(this.#stream, this.#call.counted, statusOf(error));
+  }
+
+  #discard(): void {
+    this.#request = null;
+    this.#room.close();
   }
 
   #endWork(): void {

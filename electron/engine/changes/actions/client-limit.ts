@@ -61,8 +61,16 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
   consequence: (status, { client }) => {
     const limited = limitsOf(status).map((limit) => limit.client);
     const others = limited.filter((one) => one !== client);
+    // Removing "shop" would otherwise succeed while "shop at 10.0.0.7" stays blocked.
+    const meant = limited.includes(client) ? [] : others.filter((one) => one.split(' ').includes(client));
+    const cluster = status.cluster.name;
     return {
-      refusals: unreachable(status),
+      refusals: [
+        ...unreachable(status),
+        ...meant.map((one) =>
+          advice(`The limit is on "${one}". Give that name.`, { kind: 'unlimitClient', cluster, client: one }),
+        ),
+      ],
       warnings: [
         ...(limited.includes(client) ? [] : [`No node reports a limit on "${client}".`]),
         ...(others.length === 0 ? [] : [`Other limits stay in effect: ${listed(others.map((one) => `"${one}"`))}.`]),
@@ -109,7 +117,7 @@ function describeMatches({ members }: ClusterStatus, selector: string): string {
   const names = new Set(seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector)).map(clientName));
   return names.size === 0
     ? `None of the busiest clients of the last minute matches "${selector}". Check the name in the list of clients.`
-    : `It applies to every client that matches "${selector}", including ${listed([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
+    : `Among the busiest clients, it applies to ${listed([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
 }
 
 type Order = Omit<LimitOrder, 'version'> & { readonly clusterId: string; readonly signal: AbortSignal };
