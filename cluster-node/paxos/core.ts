@@ -10,14 +10,7 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Configuration } from '../shared/contract/cluster/configuration.ts';
-import type {
-  Accept,
-  Entry,
-  Heartbeat,
-  HeartbeatReply,
-  PeerMessage,
-  RequestId,
-} from '../shared/contract/cluster/peer.ts';
+import type { Accept, Entry, Heartbeat, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { Acceptor } from './acceptor.ts';
 import { Delays } from './delays.ts';
 import { Election } from './election.ts';
@@ -102,7 +95,7 @@ export class PaxosCore {
     const next = (turn: number) => this.#election.route(this.#acceptor.promised, turn);
     const propose = (...what: Parameters<Proposer['propose']>) => this.#proposer.propose(...what);
     this.#requests = new ClientRequests({ out, options, route: { propose, next } });
-    const register = (request: RequestId, replyTo: MemberSlot) => this.#proposer.registerRead(request, replyTo);
+    const register = (...read: Parameters<Proposer['registerRead']>) => this.#proposer.registerRead(...read);
     const isConnected = (member: MemberSlot) => peers.isPresent(member, out.nowMs);
     this.#reads = new ClientReads({ out, options, route: { register, next, isConnected } });
     this.#confirmation = new ReadConfirmation({
@@ -145,8 +138,7 @@ export class PaxosCore {
 
   /** The same value as in `status`, but cheap enough for every response to a client. */
   get leaderBallot(): Ballot {
-    const { promised } = this.#acceptor;
-    return this.#election.isContent(promised) ? this.#election.leaderBallot : 0;
+    return this.#election.isContent(this.#acceptor.promised) ? this.#election.leaderBallot : 0;
   }
 
   /** No tick is needed before this time. Any input may change it. */
@@ -188,10 +180,9 @@ export class PaxosCore {
     switch (input.kind) {
       case 'tick':
         return this.#onTick();
-      case 'message': {
+      case 'message':
         if (input.from === this.#options.self) return;
         return this.#onMessage(this.#peers.meet(input.from, this.#out.nowMs), input.message);
-      }
       case 'durable':
         this.#out.onDurable(input.upTo);
         return this.#acceptor.onDurable(input.upTo);
@@ -385,13 +376,12 @@ export class PaxosCore {
   #sendHeartbeats(): void {
     const { nowMs } = this.#out;
     const election = this.#election;
-    const isContent = election.isContent(this.#acceptor.promised);
     election.hasNewView = false;
     const heartbeat: Heartbeat = {
       kind: 'heartbeat',
       sequence: this.#peers.nextRound(nowMs),
       promised: this.#acceptor.promised,
-      believedLeader: isContent ? election.leader : 0,
+      believedLeader: election.isContent(this.#acceptor.promised) ? election.leader : 0,
       leaderBallot: this.leaderBallot,
       quorumConnected: this.#peers.isQuorumConnected(nowMs),
       configId: this.#membership.configId,

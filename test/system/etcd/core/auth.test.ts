@@ -16,6 +16,10 @@ import {
   inspectionPath,
   inspections,
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import {
+  revokeGrantedCall,
+  writeUnchangedCall,
+} from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
 import { encodeCommand } from '../../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
@@ -84,8 +88,8 @@ test('only root learns who changed keys, or anything else that consoles ask', as
   onTestFinished(() => session.destroy());
   const filter = { prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
   const request = Buffer.from(JSON.stringify({ ...filter, serializable: true, upTo: null, limit: 5 }));
-  const ask = async (name: Inspection, user: string | null) => {
-    const headers = { ':method': 'POST', ':path': inspectionPath(name), 'content-type': 'application/grpc' };
+  const ask = async (path: string, user: string | null) => {
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
     const call = session.request({ ...headers, ...(user !== null && (await login(user))) });
     const said: unknown[] = [];
     for (const event of ['response', 'trailers'])
@@ -93,10 +97,11 @@ test('only root learns who changed keys, or anything else that consoles ask', as
     call.end(Buffer.concat([Buffer.of(0, 0, 0, 0, request.length), request]));
     return (await textOf(call)) + said.join('');
   };
-  expect(await ask('Changes', 'root')).toContain('b/1');
-  for (const name of Object.keys(inspections) as Inspection[]) {
-    expect(await ask(name, 'alice')).toBe(denied.message);
-    expect(await ask(name, null)).toBe('etcdserver: user name is empty');
+  expect(await ask(inspectionPath('Changes'), 'root')).toContain('b/1');
+  const reads = (Object.keys(inspections) as Inspection[]).map(inspectionPath);
+  for (const path of [...reads, writeUnchangedCall.path, revokeGrantedCall.path]) {
+    expect(await ask(path, 'alice')).toBe(denied.message);
+    expect(await ask(path, null)).toBe('etcdserver: user name is empty');
   }
 });
 
