@@ -1,10 +1,12 @@
-/** A cluster's changes, for the time axis of charts. */
+/** A cluster's changes and crashes, for the time axis of charts. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { useEffect } from 'react';
+import { useEffect, useMemo } from 'react';
 import type { Mark } from '../../electron/contract/history.ts';
+import type { Incident } from '../../electron/contract/incidents.ts';
 import { calls, refresh } from '../state/calls.ts';
 import { useStore } from '../state/store.ts';
 import { fleet } from './fleet.ts';
+import { incidents } from './incidents/incidents.ts';
 
 const none: readonly Mark[] = [];
 
@@ -18,7 +20,20 @@ export function useMarks(clusterId: string | null): readonly Mark[] {
   useEffect(() => {
     if (occasion !== '') refresh(calls.history.marks);
   }, [occasion]);
-  return (
-    useQuery(calls.history.marks.queryOptions({ input: clusterId === null ? skipToken : { clusterId } })).data ?? none
+  const { data = none } = useQuery(
+    calls.history.marks.queryOptions({ input: clusterId === null ? skipToken : { clusterId } }),
   );
+  const known = useStore(incidents);
+  return useMemo(() => [...data, ...crashMarks(known, clusterId)], [data, known, clusterId]);
+}
+
+function crashMarks(known: readonly Incident[], clusterId: string | null): Mark[] {
+  const { nodes = [] } = fleet.get()?.clusters.find((cluster) => cluster.clusterId === clusterId) ?? {};
+  return known
+    .filter((incident) => incident.clusterId === clusterId)
+    .flatMap((incident) => [incident, ...(incident.symptoms ?? [])])
+    .flatMap(({ crashes = [], hostId }) => {
+      const title = `${nodes.find((node) => node.hostId === hostId)?.name ?? 'A node'} crashed`;
+      return crashes.map((period) => ({ ...period, title }));
+    });
 }

@@ -1,5 +1,6 @@
 /** What the start hands to the running node. */
 import type { Logger } from 'pino';
+import type { CrashHistory } from '../monitoring/recorder/crash-history.ts';
 import type { AdminServer } from '../server/api/admin.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { Hello } from '../server/peer/codec.ts';
@@ -56,4 +57,5 @@ export interface NodeParts {
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
   readonly onTicked: () => void;
   readonly downtime: DowntimePort;
+  readonly crashes: CrashHistory;
 }

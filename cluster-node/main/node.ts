@@ -232,6 +232,7 @@ export class SynodNode {
       inMaintenance: this.#turns.holder,
       isDiskFull: this.#logDisk.isFull,
       isMemoryShort: this.#memory.isShort,
+      cgroupMemoryRatio: this.#memory.cgroupRatio,
       serving: this.#serving.report(),
     }));
     const glance = () => this.#glance();
@@ -271,6 +272,7 @@ export class SynodNode {
     if (snapshots.newest !== null) this.#check.onSnapshot(snapshots.newest);
     eventLog.record({ kind: 'started', text: `started ${VERSION} with ${decidedUpTo} decided slots` });
     this.#alerts.open();
+    await this.#parts.duties.loaded;
     admin.serve(
       adminHandlers({
         ...this.#parts,
@@ -376,6 +378,7 @@ export class SynodNode {
       pendingCalls: this.#pending.size,
       watchers: this.#port.watches.size,
       isConnected: (member) => this.#links.transport.isConnected(member),
+      refusalOf: (member) => this.#links.transport.refusalOf(member),
       faults: this.#faults.list(),
       quotaBytes: this.#memory.quotaBytes,
       backups: this.#backups?.report(),

@@ -6,6 +6,7 @@ import { EventEmitter } from 'node:events';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { CrashHistory } from '../monitoring/recorder/crash-history.ts';
 import { createAdminServer } from '../server/api/admin.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
@@ -66,7 +67,7 @@ export interface ProcessHooks {
   readonly onTicked: () => void;
   /** The error that the process is ending with. */
   readonly fatalError?: () => SystemError | undefined;
-  readonly downtime: NodeParts['downtime'];
+  readonly downtime: NodeParts['downtime'] & { readonly wasInjected: boolean };
 }
 
 /** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
@@ -119,6 +120,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
     onFailure: (call, error) => logger.error({ call, err: error }, 'an admin call failed'),
   });
   const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger, recorder };
+  const crashes = new CrashHistory(dataDir);
   let node: SynodNode;
   try {
     await admin.listen();
@@ -140,13 +142,14 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       nowUnixMs: Date.now,
       logger,
     });
-    node = new SynodNode({ ...parts, revisionAges, host: new HostWatch({ ...drives, devices, recorder, logger }) });
+    node = new SynodNode({ ...parts, revisionAges, crashes, host: new HostWatch({ ...drives, devices, recorder, logger }) });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;
   }
   try {
     await node.open();
+    void crashes.noteStart(recorder.lastRun, hooks.downtime);
     return node;
   } catch (error) {
     await node.close();
@@ -187,7 +190,7 @@ async function prepare(
   first: FirstParts,
   hooks: ProcessHooks,
   progress: (doing: string) => void,
-): Promise<Omit<NodeParts, 'host' | 'revisionAges'>> {
+): Promise<Omit<NodeParts, 'host' | 'revisionAges' | 'crashes'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
   const { onEntryDamaged, onTicked, downtime } = hooks;

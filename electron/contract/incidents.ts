@@ -33,6 +33,8 @@ const symptomSchema = z.object({
   isEndKnown: z.boolean(),
   /** Its times come from coarse samples. */
   isApproximate: z.boolean().optional(),
+  /** Only for a series of crashes: when the node was down for each of the newest ones, oldest first. */
+  crashes: z.array(z.object({ fromUnixMs: momentSchema, toUnixMs: momentSchema })).optional(),
 });
 export type Symptom = z.infer<typeof symptomSchema>;
 

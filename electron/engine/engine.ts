@@ -36,6 +36,7 @@ import { terminalHandlers } from './hosts/terminals/terminal-calls.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
 import { causeHandlers } from './incidents/causes/cause-calls.ts';
+import { CrashWatch } from './incidents/tracking/crash-watch.ts';
 import { incidentHandlers } from './incidents/tracking/incident-calls.ts';
 import { IncidentWatch } from './incidents/tracking/incident-watch.ts';
 import { KeptIncidents } from './incidents/tracking/kept-incidents.ts';
@@ -154,6 +155,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const judging = { ...shared, incidents: new KeptIncidents(store), fleet, health };
   const drills = new Drills({ ...shared, faults });
   const watch = new IncidentWatch(judging);
+  const crashes = new CrashWatch(judging);
   const handlers = {
     ...control.handlers,
     console: consoleHandlers({
@@ -202,6 +204,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       probes.stop();
       gaps.stop();
       watch.stop();
+      crashes.stop();
       prompts.close();
       await Promise.all([drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
       // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.

@@ -49,6 +49,7 @@ const look = () => ({
   keys: 123_456,
   leases: 1234,
   isMemoryShort: false,
+  cgroupMemoryRatio: 0,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },
 });
 const health = { syncMs: 1, loopLagMs: 0, isDiskFull: false };

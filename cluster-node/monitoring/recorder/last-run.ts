@@ -44,7 +44,8 @@ export async function readLastRun(
     return isOtherBoot
       ? { way: 'hostRestarted', text: 'was stopped before a restart of its host', agoMs }
       : { way: 'stopped', text: run.text, agoMs };
-  if (isOtherBoot) return { way: 'hostRestarted', text: 'went down in an unclean restart of its host', agoMs };
+  if (isOtherBoot)
+    return { way: 'hostRestarted', text: 'went down in an unclean restart of its host', isUnclean: true, agoMs };
   const ownSample = sample !== undefined && sample.atUnixMs > (run?.atUnixMs ?? 0) ? sample : undefined;
   const killsThen = (ownSample ?? run)?.oomKills ?? Number.POSITIVE_INFINITY;
   if ((oomKills ?? 0) > killsThen && agoMs < OOM_WITHIN_MS)

@@ -33,6 +33,8 @@ export type NewEvent = Omit<RecordedEvent, 'atUnixMs'> & { readonly kind: Record
 
 export class Recorder {
   readonly host: HostFigures;
+  /** How the previous run ended. It is known after `begin`. */
+  lastRun: RecordedEvent['lastRun'];
   readonly #dataDir: string;
   readonly #logger: Logger;
   readonly #now: () => Stamp;
@@ -71,6 +73,7 @@ export class Recorder {
     const oomKills = oomKillsNow();
     const lastRun = await readLastRun(this.#dataDir, { now: this.#now(), oomKills }).catch(() => null);
     await this.#resume().catch((err: unknown) => this.#logger.warn({ err }, 'the flight record cannot be read'));
+    this.lastRun = lastRun ?? undefined;
     const text = lastRun === null ? 'starts' : `starts again after it ${lastRun.text}`;
     this.event({ kind: 'runBegan', text, oomKills, ...(lastRun && { lastRun }) });
     await this.written();

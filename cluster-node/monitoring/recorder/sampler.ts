@@ -4,13 +4,12 @@ import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import type { Measurement } from '../../shared/contract/calls/recording.ts';
 import { probeFigure, type ServingReport, servingFigures } from '../../shared/contract/clients/serving.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
+import { LONG_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { Circumstances } from './circumstances.ts';
 import type { NewEvent, Recorder } from './recorder.ts';
 import type { Tally } from './tally.ts';
 
 const SAMPLE_MS = 1000;
-const SLOW_SYNC_MS = 250;
-const LONG_PAUSE_MS = 250;
 const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event in this time. The samples have the rest. */
 const REPEAT_MS = 10_000;
@@ -41,6 +40,7 @@ export interface SamplerParts {
     readonly caughtUpAtUnixMs: number | null;
     readonly isDiskFull: boolean;
     readonly isMemoryShort: boolean;
+    readonly cgroupMemoryRatio: number | null;
     readonly serving: ServingReport;
   };
 }
@@ -130,7 +130,7 @@ function* overLimits(measured: Measurement, failure: string): Generator<NewEvent
   const { failedWrites, spanMs, cpuRunMs, cpuWaitMs } = measured;
   const syncMs = Math.round(measured.longestSyncMs ?? 0);
   const pauseMs = measured.longestPauseMs ?? 0;
-  if (syncMs - pauseMs >= SLOW_SYNC_MS)
+  if (syncMs - pauseMs >= LONG_SYNC_MS)
     yield { kind: 'slowSync', ms: syncMs, text: `waited ${syncMs} ms for a sync of its log` };
   if (pauseMs >= LONG_PAUSE_MS || (measured.lateMs ?? 0) - (cpuRunMs ?? spanMs) > spanMs / 2) {
     const cpu =

@@ -3,7 +3,7 @@
  * starts a new process as usual, and that one waits for the deadline before it opens a port or its data. So the fault
  * ends without anybody having to start the node.
  */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { AdminCallError } from '../../server/api/admin.ts';
@@ -27,10 +27,13 @@ interface DowntimeOptions {
 }
 
 export class Downtime implements DowntimePort {
+  /** An injected fault ended the previous run. */
+  readonly wasInjected: boolean;
   readonly #options: DowntimeOptions;
 
   constructor(options: DowntimeOptions) {
     this.#options = options;
+    this.wasInjected = existsSync(options.notePath);
   }
 
   arm({ faultId, fault, ttlMs }: NodeLease): void {

@@ -8,6 +8,8 @@ const LOOK_EVERY_MS = 1000;
 type Listener = (file: DutiesFile | null) => void;
 
 export class DutiesWatch {
+  /** Resolves when the file has been read, so that `revision` is known. */
+  loaded: Promise<void> = Promise.resolve();
   readonly #path: string;
   readonly #logger: Pick<Logger, 'info' | 'warn'>;
   readonly #listeners: Listener[] = [];
@@ -33,7 +35,8 @@ export class DutiesWatch {
 
   /** Looks now, and then for as long as the process lives. */
   async start(): Promise<void> {
-    await this.look();
+    this.loaded = this.look();
+    await this.loaded;
     setTimeout(() => void this.start(), LOOK_EVERY_MS).unref();
   }
 

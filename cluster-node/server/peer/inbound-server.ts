@@ -14,6 +14,7 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
 import { Newcomers } from '../net/newcomers.ts';
+import { certificateRefusal } from './certificate-refusal.ts';
 import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
@@ -58,6 +59,8 @@ export interface InboundServerOptions {
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
   /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
   readonly onBackupConnection?: ((socket: tls.TLSSocket) => void) | undefined;
+  /** A peer whose certificate was refused has accepted this node's. The node ids are unverified. */
+  readonly onAcceptedBy?: (nodeIds: readonly string[]) => void;
   readonly onRefused: (remote: string, reason: string) => void;
 }
 
@@ -117,10 +120,7 @@ export class InboundServer {
       this.#sockets.delete(socket);
       if (this.#byMember.get(member) === socket) this.#byMember.delete(member);
     });
-    if (!socket.authorized) {
-      this.#refuse(socket, `its certificate is not of this cluster: ${String(socket.authorizationError)}`);
-      return;
-    }
+    if (!socket.authorized) return this.#refuseCertificate(socket);
     if (socket.alpnProtocol === BACKUPS_PROTOCOL) {
       const { onBackupConnection = () => socket.destroy() } = this.#options;
       this.#newcomers.admit(socket);
@@ -149,6 +149,18 @@ export class InboundServer {
       }
     };
     socket.on('data', onData);
+  }
+
+  /** A peer sends its hello only if it accepts this node's certificate. The deadline for newcomers ends a silent one. */
+  #refuseCertificate(socket: tls.TLSSocket): void {
+    const reason = certificateRefusal(String(socket.authorizationError));
+    const claimed = peerNodeIds(socket);
+    this.#options.onRefused(socket.remoteAddress ?? 'unknown address', reason);
+    socket.end(encodeFrame({ kind: 'refused', reason }));
+    socket.once('data', () => {
+      this.#options.onAcceptedBy?.(claimed);
+      socket.destroySoon();
+    });
   }
 
   #refuse(socket: tls.TLSSocket, reason: string): void {

@@ -6,8 +6,9 @@
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../shared/contract/calls/recording.ts';
+import { isRefusal, LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../shared/contract/cluster/link-flaws.ts';
 import { connectTls } from '../net/current-tls.ts';
+import { flawInRefusal, flawOfCertificate } from './certificate-refusal.ts';
 import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
@@ -60,6 +61,9 @@ export interface OutboundLinkOptions {
 
 export class OutboundLink {
   readonly page = new PageUnderWay();
+  /** Why the last attempt was refused. null: it succeeded, or failed in another way. */
+  refusal: LinkFlaw | null = null;
+  #attemptRefusal: LinkFlaw | null = null;
   readonly #options: OutboundLinkOptions;
   readonly #queue = new OutboundQueue();
   #socket: tls.TLSSocket | null = null;
@@ -200,7 +204,8 @@ export class OutboundLink {
   /** Why the connection must end, or null. */
   #onFrame(frame: Frame, socket: tls.TLSSocket): string | null {
     if (frame.kind === 'pong' && this.#isUp) return null;
-    if (frame.kind === 'refused') return this.#tellFlaw('refusedByPeer', `refused by the peer: ${frame.reason}`);
+    if (frame.kind === 'refused')
+      return this.#tellFlaw(flawInRefusal(frame.reason), `refused by the peer: ${frame.reason}`);
     if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
     this.#options.onHello?.(frame);
     const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });
@@ -209,6 +214,7 @@ export class OutboundLink {
     if (flaw !== null) return this.#tellFlaw('data', flaw);
     this.#flawDueAtMs = 0;
     this.#isUp = true;
+    this.refusal = null;
     this.#takesPings = isAtLeast(releaseAt(socket), 'logReports');
     this.#options.length.onWelcome();
     this.#failures = 0;
@@ -232,6 +238,7 @@ export class OutboundLink {
 
   /** Returns the reason. */
   #tellFlaw(flaw: LinkFlaw, reason: string): string {
+    if (isRefusal(flaw)) this.#attemptRefusal = flaw;
     if (performance.now() < this.#flawDueAtMs || this.#isClosed) return reason;
     this.#flawDueAtMs = performance.now() + LINK_FLAW_AGAIN_MS;
     this.#options.onFlaw?.(flaw, reason);
@@ -240,6 +247,7 @@ export class OutboundLink {
 
   #onClosed(reason: string): void {
     this.#socket = null;
+    [this.refusal, this.#attemptRefusal] = [this.#attemptRefusal, null];
     const wasUp = this.#isUp;
     this.#isUp = false;
     this.#queue.clear();
@@ -254,12 +262,6 @@ export class OutboundLink {
     const delayMs = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** this.#failures++);
     this.#timer = setTimeout(() => this.#connect(), delayMs * (0.5 + Math.random() / 2));
   }
-}
-
-/** OpenSSL's errors have a code. That of `checkNodeIdentity` has none. */
-function flawOfCertificate({ code }: NodeJS.ErrnoException): LinkFlaw {
-  if (code === undefined) return 'identity';
-  return code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID' ? 'expired' : 'certificate';
 }
 
 function pick({ nodeId, memberSlot }: MemberAddress): Pick<Hello, 'nodeId' | 'memberSlot'> {

@@ -15,7 +15,7 @@ import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
-import type { LinkFlaw } from '../../shared/contract/calls/recording.ts';
+import { isRefusalByPeer, type LinkFlaw, type PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
 import { LineLimit } from '../net/line-limit.ts';
 import { type DigestFrame, encodeFrame, type Hello } from './codec.ts';
 import type { PeerTls } from './identity.ts';
@@ -29,6 +29,9 @@ import type { SystemError } from '../../shared/contract/common/system-error.ts';
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
 const STRANGERS_AT_MOST = 8;
+
+/** A refused peer tries again every second. */
+const ACCEPTED_FOR_MS = 5000;
 
 export interface TransportOptions {
   /** This node's own hello. */
@@ -77,6 +80,8 @@ export class Transport {
   readonly #lengths = new Map<MemberSlot, ToldLength>();
   /** Members whose log is shorter than it was. */
   readonly #forgetful = new Set<MemberSlot>();
+  /** When each member whose certificate this node refuses last accepted this node's certificate. */
+  readonly #acceptedAtMs = new Map<MemberSlot, number>();
   readonly #server: InboundServer;
   #encoded: { readonly message: PeerMessage | DigestFrame | MemberCallFrame; readonly frame: Buffer } | null = null;
   #wanted: readonly PeerAddress[];
@@ -119,6 +124,10 @@ export class Transport {
         else options.onSnapshotConnection(from, socket);
       },
       onBackupConnection: options.onBackupConnection,
+      onAcceptedBy: (nodeIds) => {
+        for (const { nodeId, memberSlot } of this.#wanted)
+          if (nodeIds.includes(nodeId)) this.#acceptedAtMs.set(memberSlot, performance.now());
+      },
       onRefused: (remote, reason) => {
         const leftOut = refusals.next();
         if (leftOut === null) return;
@@ -179,6 +188,13 @@ export class Transport {
 
   isConnected(member: MemberSlot): boolean {
     return this.#links.get(member)?.link.isUp ?? false;
+  }
+
+  refusalOf(memberSlot: MemberSlot): PeerRefusal | null {
+    const flaw = this.#links.get(memberSlot)?.link.refusal;
+    if (!flaw) return null;
+    const isAccepted = performance.now() - (this.#acceptedAtMs.get(memberSlot) ?? -Infinity) < ACCEPTED_FOR_MS;
+    return { memberSlot, flaw, isOneSided: isAccepted || isRefusalByPeer(flaw) };
   }
 
   async close(): Promise<void> {

@@ -12,6 +12,8 @@ export interface HostMemory {
   readonly machineBytes: number;
   /** The part of it that other processes use. 0 when that is unknown. */
   readonly takenBytes: number;
+  /** How full the fullest control group is, without its page cache. 0: no group has a limit. */
+  readonly cgroupRatio?: number;
 }
 
 interface Pool {
@@ -38,11 +40,13 @@ export function readHostMemory(read: Read = readIfThere): HostMemory {
   const memory = parseMemory(read('/proc/meminfo'), read(`/proc/${ARC_STATS}`));
   const totalBytes = memory.totalBytes ?? totalmem();
   const machine = { limitBytes: totalBytes, usedBytes: totalBytes - (memory.availableBytes ?? totalBytes) };
-  const pools = [machine, ...limitedGroups(read, totalBytes)];
+  const groups = [...limitedGroups(read, totalBytes)];
+  const cgroupRatio = Math.max(0, ...groups.map(({ usedBytes, limitBytes }) => usedBytes / limitBytes));
+  const pools = [machine, ...groups];
   const ownBytes = bytesIn(read('/proc/self/status'), 'RssAnon') ?? totalBytes;
   const machineBytes = Math.min(...pools.map(({ limitBytes }) => limitBytes));
   const leftBytes = Math.min(...pools.map(({ limitBytes, usedBytes }) => limitBytes - usedBytes + ownBytes));
-  return { machineBytes, takenBytes: Math.max(0, machineBytes - leftBytes) };
+  return { machineBytes, takenBytes: Math.max(0, machineBytes - leftBytes), cgroupRatio };
 }
 
 function* limitedGroups(read: Read, totalBytes: number): Generator<Pool> {

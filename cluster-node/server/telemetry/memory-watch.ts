@@ -51,6 +51,10 @@ export class MemoryWatch {
     this.#unused = readLimits ? null : new MemoryReturn();
   }
 
+  get cgroupRatio(): number | null {
+    return this.#known?.limits.cgroupRatio ?? null;
+  }
+
   /** Call this often; `nowMs` is monotonic. */
   look(
     held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> & Partial<Pick<Held, 'leases' | 'leaseBytes'>>,

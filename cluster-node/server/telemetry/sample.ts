@@ -1,4 +1,5 @@
 /** The figures that a node reports once a second. */
+import type { PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
 import { type Alarm, stops } from '../../shared/contract/common/alarms.ts';
 import type { MemberRole } from '../../shared/contract/cluster/configuration.ts';
 import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';
@@ -98,6 +99,8 @@ export interface SampleSources {
   readonly pendingCalls: number;
   readonly watchers: number;
   readonly isConnected: (member: number) => boolean;
+  readonly refusalOf?: (member: number) => PeerRefusal | null;
+  readonly crashes?: { repeated(): NodeGlance['crashes'] };
   readonly faults: readonly ActiveNodeFault[];
   readonly serving: ServingReport;
   readonly leaderSite?: SiteReport | undefined;
@@ -178,6 +181,8 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
       decidedUpTo: peer.decidedUpTo,
       isDiskFull: peer.isDiskFull,
     })),
+    refusals: core.peers.flatMap(({ member }) => sources.refusalOf?.(member) ?? []),
+    crashes: sources.crashes?.repeated(),
     faults: sources.faults.map(({ faultId, remainingMs }) => ({ faultId, remainingMs })),
   };
 }

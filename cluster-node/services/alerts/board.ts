@@ -121,9 +121,11 @@ export class Board {
       const wasWorse =
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
+      // A node that keeps crashing is also silent after each crash.
+      const keepsWords = trouble.condition !== 'nodeCrashing' && (wasWorse || known.finding === 'nodeCrashing');
       // Receivers know it by the kind of its condition, so that stays.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
-      this.#sight(wasWorse ? known : { ...known, ...wordsOf(trouble), ...kept }, look);
+      this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, look);
       this.#suspected.delete(suspectOf(trouble));
       this.#recurrences.forget(trouble);
       return;

@@ -8,6 +8,7 @@ import { nameIn } from '../../shared/judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
 import { causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
 import { type ConditionName, conditions, judge, type Verdict } from '../../shared/judgement/judge.ts';
+import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
 import { type Trouble, troublesOf } from '../../shared/judgement/trouble.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
@@ -57,7 +58,9 @@ export function findingsOf(known: Knowledge): Findings {
   const isUnproven =
     hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
   return {
-    found: troublesOf({ ...verdict, findings }).map((trouble) => placed(trouble, verdict, known)),
+    found: troublesOf({ ...verdict, findings })
+      .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
+      .map((trouble) => placed(trouble, verdict, known)),
     isServed: hasQuorum === true && verdict.level !== 'bad',
     isUnknown: (alert) =>
       isOutage(alert)
@@ -66,6 +69,22 @@ export function findingsOf(known: Knowledge): Findings {
           ? !hasQuorum || isStalled
           : alert.nodeIds.some(isUnheard),
   };
+}
+
+/**
+ * This node is at fault for refusals with a majority of the voters, which all treat it alike. They are running and
+ * report it, so it must not also report a lost quorum. If every node refuses every other, each of them reports that.
+ */
+function isReportedByPeers(
+  { situation: { voters, refusedLinks, quorum } }: Verdict,
+  { self, reports }: Knowledge,
+): boolean {
+  if (quorum.hasQuorum || !nodesAtFault(refusedLinks).has(self)) return false;
+  const oneSided =
+    reports.get(self)?.refusals?.filter((one) => one.isOneSided && voters.includes(one.memberSlot)) ?? [];
+  return [...Map.groupBy(oneSided, ({ flaw }) => flaw).values()].some(({ length }) =>
+    isMajority(length, voters.length),
+  );
 }
 
 export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
@@ -98,6 +117,8 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
         doubts: [],
         votes,
         alarms,
+        refusals: vitals.refusals,
+        crashes: vitals.crashes,
         serving,
         store,
         host,

@@ -1,9 +1,10 @@
 /** What a node tells the others of itself, so that each of them can judge the whole cluster. */
 import * as z from 'zod';
+import { peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
-import type { NodeGlance } from '../../shared/contract/calls/sample.ts';
+import { type NodeGlance, repeatedCrashesSchema } from '../../shared/contract/calls/sample.ts';
 import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
 import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
 
@@ -14,6 +15,8 @@ const vitalsSchema = z.object({
   /** The id of the node in maintenance. */
   inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
+  refusals: z.array(peerRefusalSchema).optional(),
+  crashes: repeatedCrashesSchema.optional(),
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
   isHostBusy: z.boolean().optional(),
@@ -55,6 +58,8 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
       .filter(({ heardMsAgo }) => (heardMsAgo ?? Infinity) <= silenceMs)
       .map((peer) => peer.memberSlot),
     alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
+    refusals: glance.refusals,
+    crashes: glance.crashes,
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,
     isHostBusy: glance.host?.isBusy,

@@ -4,12 +4,14 @@ import type { ClientFinding, ClientService } from '../contract/clients/client-se
 import type { DiagnosisKind, IncidentKind } from '../contract/common/conditions.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { RefusedLink } from './peer-refusals.ts';
 import type { Quorum } from './quorum.ts';
 
 /** The evidence, with the conclusions that most rules need. */
 export interface Situation extends Evidence {
   readonly quorum: Quorum;
   readonly clients: ClientService;
+  readonly refusedLinks: readonly RefusedLink[];
   /** Member slots. */
   readonly poorlyConnected: readonly number[];
 }
@@ -45,6 +47,7 @@ export type RemedyKind =
   | 'moveNode'
   | 'showLog'
   | 'showHost'
+  | 'showPlan'
   | 'showClients'
   | 'healFaults'
   | 'unwatchPorts';
@@ -71,6 +74,8 @@ export interface Condition {
   readonly runbook?: Runbook;
   /** Its released kind and level in incidents and alerts. Missing: it opens none. */
   readonly incident?: readonly [IncidentKind, Level];
+  /** It must last this many times the configured wait before it sends an alert. Missing: `ifPlanned` decides. */
+  readonly alertAfterUnits?: number;
   /** Nodes of earlier releases drop an alert whose condition they do not know, so it travels under this name. */
   readonly formerly?:
     | 'certificatesExpiring'

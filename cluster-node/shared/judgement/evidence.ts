@@ -2,6 +2,8 @@
  * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
+import type { RepeatedCrashes } from '../contract/calls/sample.ts';
+import type { PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ConsolePath } from '../contract/clients/client-service.ts';
@@ -23,6 +25,8 @@ export interface NodeReport {
   readonly alarms: readonly Alarm[];
   /** null: unknown. */
   readonly serving: ServingReport | null;
+  readonly refusals?: readonly PeerRefusal[] | undefined;
+  readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
   readonly host?: readonly Omit<HostFinding, 'part'>[] | undefined;
 }

@@ -4,7 +4,13 @@ import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
 
 /** More nodes are counted. */
 const MOST_NAMES = 2;
-const PLURALS: Readonly<Record<string, string>> = { is: 'are', has: 'have', does: 'do', raises: 'raise' };
+const PLURALS: Readonly<Record<string, string>> = {
+  is: 'are',
+  has: 'have',
+  does: 'do',
+  raises: 'raise',
+  keeps: 'keep',
+};
 
 /** `ifServed` begins the sentence while all clients can write. */
 export function headlineOf(verdict: Verdict, ifServed: string): string {

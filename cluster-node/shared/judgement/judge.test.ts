@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { isRefusal, type LinkFlaw, linkFlawSchema } from '../contract/cluster/link-flaws.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
@@ -61,6 +62,10 @@ const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
 });
 const probing = (paths: Record<number, 'ok' | 'dropped'>) =>
   serving({ probes: Object.entries(paths).map(([to, state]) => ({ memberSlot: Number(to), state })) });
+const refusing = (flaw: LinkFlaw, ...slots: number[]) => ({
+  ...alone,
+  refusals: slots.map((memberSlot) => ({ memberSlot, flaw })),
+});
 const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
@@ -100,6 +105,16 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   nodeStopped: [third('stopped'), 'warn Fine, but node-3 is stopped.'],
   diskHangs: [[{}, { isDiskHanging: true }, 'unreachable'], 'bad Writes have stopped: node-2 has a disk that hangs.'],
   nodeMissing: [['missing', 'missing', 'missing'], 'bad Writes have stopped: all 3 nodes are not found.'],
+  clockBehind: [
+    [refusing('peerClockBehind', 2, 3), 'unreachable', 'unreachable'],
+    'bad Writes have stopped: node-2 and node-3 have a clock that is behind.',
+  ],
+  certificateRefused: [third(refusing('expired', 1, 2)), 'warn Fine, but node-3 has a certificate problem.'],
+  peerRefused: [third(refusing('refusedByPeer', 1, 2)), 'warn Fine, but node-3 is refused by other nodes.'],
+  nodeCrashing: [
+    third({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } }),
+    'warn Fine, but node-3 keeps crashing.',
+  ],
   nodeSilent: [third('unreachable'), 'warn Fine, but node-3 does not answer.'],
   nodeUnreported: [third('unreported'), 'warn Fine, but node-3 does not report.'],
   namesUnresolved: [
@@ -278,4 +293,9 @@ it('makes one trouble of the alarms of a node, under the released key', () => {
       text: 'No space is left. node-2 differs. Why?',
     },
   ]);
+});
+
+it.each(linkFlawSchema.options.filter(isRefusal))('does not blame the network for the refusal %s', (flaw) => {
+  expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
+  expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });

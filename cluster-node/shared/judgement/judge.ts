@@ -7,6 +7,7 @@ import { outages, overriding, warnings } from './cluster-conditions.ts';
 import type { Condition, Occurrence, Situation } from './condition.ts';
 import type { Absence, Evidence } from './evidence.ts';
 import { nodeConditions } from './node-conditions.ts';
+import { refusedLinksIn } from './peer-refusals.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
 
 const table = { ...outages, ...overriding, ...nodeConditions, ...warnings };
@@ -38,7 +39,13 @@ export function judge(evidence: Evidence): Verdict {
   const serving = servingNodes(evidence, quorum);
   const clients = clientServiceOf(serving, evidence.consolePaths);
   const paths = pathsOf(serving, evidence.consolePaths ?? []);
-  const situation = { quorum, clients, poorlyConnected: poorlyConnected(paths), ...evidence };
+  const situation = {
+    quorum,
+    clients,
+    refusedLinks: refusedLinksIn(evidence),
+    poorlyConnected: poorlyConnected(paths),
+    ...evidence,
+  };
   const findings: Finding[] = [];
   for (const condition of conditionNames) {
     const { rule, health } = conditions[condition];

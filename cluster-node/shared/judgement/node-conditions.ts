@@ -1,10 +1,12 @@
 /** The rows of the table of conditions that are about one node. */
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, FULL_QUOTA_RATIO } from '../contract/common/conditions.ts';
-import { formatBytes, formatDuration } from '../contract/common/wording.ts';
+import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
 import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
+import { involves } from './peer-refusals.ts';
 import { votes } from './quorum.ts';
+import { refusalConditions } from './refusal-conditions.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
@@ -103,6 +105,7 @@ export const nodeConditions = {
     runbook: 'disk-or-host-dead',
     diagnosis: ['notReporting', 'bad'],
   },
+  ...refusalConditions,
   nodeSilent: {
     ...down,
     rule: whileAbsent('unreachable', said('Nothing is heard from it.', 'Nothing was heard from it.')),
@@ -138,11 +141,12 @@ export const nodeConditions = {
   },
   nodeIsolated: {
     ...cutOff,
-    rule: ofNode((node, { quorum, nodes, voters }) => {
+    rule: ofNode((node, { quorum, nodes, voters, refusedLinks }) => {
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
       // With fewer it only waits for the others.
       const able = nodes.filter((one) => votes(one) && voters.includes(one.memberSlot));
-      return able.includes(node) && able.length >= quorum.size && notCounted;
+      const isRefused = refusedLinks.some((link) => involves(link, node.memberSlot));
+      return able.includes(node) && able.length >= quorum.size && !isRefused && notCounted;
     }),
     health: 'warn',
     says: ['is cut off from the others', 'was cut off from the others'],
@@ -169,6 +173,21 @@ export const nodeConditions = {
     formerly: 'nodeFrozen',
     says: ['is frozen', 'was frozen'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
+  },
+  nodeCrashing: {
+    ...seeLog,
+    rule: ofNode(({ report }) => {
+      if (!report?.crashes) return null;
+      const { count, withinMs, last } = report.crashes;
+      const text = `It crashed ${count} times within ${formatDuration(roughly(withinMs))}. The last time, it ${last}.`;
+      return said(text, text);
+    }),
+    health: 'warn',
+    says: ['keeps crashing', 'kept crashing'],
+    incident: ['nodeDown', 'warn'],
+    alertAfterUnits: 0,
+    formerly: 'nodeFrozen',
+    diagnosis: ['alarm', 'warn'],
   },
   linePoor: {
     rule: ofNode(
@@ -287,9 +306,10 @@ function whileAbsent(wanted: Absence, usual: Occurrence): Condition['rule'] {
   });
 }
 
-/** It could vote, and a quorum works without it. */
-function isLeftOut(node: NodeEvidence, { quorum, voters }: Situation): boolean {
+/** It could vote, no refusal keeps it out, and a quorum works without it. */
+function isLeftOut(node: NodeEvidence, { quorum, voters, refusedLinks }: Situation): boolean {
   const { memberSlot } = node;
+  if (refusedLinks.some((link) => involves(link, memberSlot))) return false;
   return (
     quorum.hasQuorum === true && votes(node) && voters.includes(memberSlot) && !quorum.working.includes(memberSlot)
   );

@@ -34,7 +34,8 @@ interface Spell {
 
 /** How long a trouble must last to be reported by itself. */
 export function ripeAfterMs({ condition }: Pick<Trouble, 'condition'>, unitMs: number): number {
-  return unitMs * (conditions[condition].ifPlanned === 'expected' ? PLANNED_UNITS : 1);
+  const { alertAfterUnits, ifPlanned } = conditions[condition];
+  return unitMs * (alertAfterUnits ?? (ifPlanned === 'expected' ? PLANNED_UNITS : 1));
 }
 
 export class Recurrences<T extends Trouble> {

@@ -1,4 +1,5 @@
 /** A trouble is a finding as incidents and alerts keep it: with a key, a title, and words in both tenses. */
+import type { AlarmKind } from '../contract/common/alarms.ts';
 import type { IncidentKind } from '../contract/common/conditions.ts';
 import type { Occurrence } from './condition.ts';
 import { type ConditionName, conditions, type Verdict } from './judge.ts';
@@ -32,19 +33,34 @@ export interface Subject extends Affected {
   readonly name: string;
 }
 
+/** Every healthy node raises these alarms, so their trouble belongs to the member that they are about. */
+const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
+  'peerDisk',
+  'peerLog',
+  'peerRelease',
+  'peerLogDiffers',
+  'stateDiffers',
+]);
+
 /** A subject has one trouble of a kind at a time. Its worst finding names it. */
-export function troublesOf({ findings, situation: { cluster } }: Pick<Verdict, 'findings' | 'situation'>): Trouble[] {
+export function troublesOf({
+  findings,
+  situation: { cluster, nodes },
+}: Pick<Verdict, 'findings' | 'situation'>): Trouble[] {
   const { clusterId, name } = cluster;
   const troubles = new Map<string, Trouble>();
   for (const finding of findings) {
-    const { node, condition, part } = finding;
+    const { condition, part, alarm } = finding;
+    const peer = alarm && ABOUT_PEER.has(alarm.kind) && nodes.find(({ memberSlot }) => memberSlot === alarm.memberSlot);
+    if (peer && findings.some((one) => one.condition === 'peerRefused' && one.node === peer)) continue;
+    const node = peer || finding.node;
     if (conditions[condition].incident === undefined) continue;
     const subject = node
       ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
       : { id: clusterId, name, hostId: null };
     const trouble = troubleOf(condition, { ...subject, clusterId }, finding);
     const worse = troubles.get(trouble.key);
-    troubles.set(trouble.key, worse ? withTextOf(worse, trouble) : trouble);
+    troubles.set(trouble.key, worse && worse.text !== trouble.text ? withTextOf(worse, trouble) : (worse ?? trouble));
   }
   return [...troubles.values()];
 }

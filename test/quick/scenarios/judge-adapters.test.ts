@@ -5,6 +5,7 @@
 import { expect, it } from 'vitest';
 import { reportedEvidence } from '../../../cluster-node/services/alerts/findings.ts';
 import { vitalsOf } from '../../../cluster-node/services/alerts/report.ts';
+import type { LinkFlaw } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import { type AlarmKind, stops } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';
@@ -51,6 +52,9 @@ const under = (kind: AlarmKind): Example => {
 };
 const electing = says({ role: 'follower', believedLeader: 0 });
 const alone = says({ role: 'follower', believedLeader: 0, quorumConnected: false, peers: [] });
+const refusing = (flaw: LinkFlaw): Example => ({
+  nodes: third(says({ ...alone.sample, refusals: [1, 2].map((memberSlot) => ({ memberSlot, flaw })) })),
+});
 const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
 const unheard: Change = { ageMs: 60_000 };
 const lockedOut = (failure: 'expired' | 'revoked') => ({
@@ -121,6 +125,13 @@ const examples: Record<ConditionName, Example> = {
     nodes: third(unheard),
     known: thirdHost({ foundNodeIds: [] }),
     gaps: { record: UNRECORDED, nodes: SILENT },
+  },
+  clockBehind: refusing('notYetValid'),
+  certificateRefused: refusing('ownCertificate'),
+  peerRefused: refusing('refusedByPeer'),
+  nodeCrashing: {
+    nodes: third(says({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } })),
+    gaps: { record: 'crashes.ts makes a symptom of every recorded crash.' },
   },
   nodeSilent: { nodes: third(unheard), gaps: { record: UNRECORDED } },
   nodeUnreported: { nodes: third({ sample: false, service: { state: 'unknown' } }), gaps: ofConsole },
@@ -245,6 +256,7 @@ function momentOf(observation: NodeObservation, at: number): NodeMoment {
     isStill: false,
     absence: way && { way, text: '' },
     alarms: sample?.activeAlarms ?? [],
+    refusals: sample?.refusals,
   };
 }
 

@@ -2,7 +2,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import type { LinkFlaw } from '../../../cluster-node/shared/contract/calls/recording.ts';
+import type { LinkFlaw } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
 import { smallPacketsPass } from '../../../cluster-node/server/peer/small-packets.ts';

@@ -3,6 +3,7 @@
  * Files and pages hold figures by position, so add new ones at the end of their list.
  */
 import * as z from 'zod';
+import { linkFlawSchema } from '../cluster/link-flaws.ts';
 import { nodeEventFields } from './admin.ts';
 import { type CallCounts, type HandshakeCounts, outcomeNames, refusalNames } from '../clients/client-calls.ts';
 import { withEventFacts } from './earlier-releases.ts';
@@ -119,6 +120,8 @@ export const nodeFigures = {
   limitedCalls: 'sum',
   /** Seconds in which something unusual began or ended (recorder/anomalies.ts). The recorder sets this figure. */
   transitions: 'sum',
+  /** How full the node's fullest control group is, without its page cache. 0: no group has a memory limit. */
+  cgroupMemoryRatio: 'max',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */
@@ -223,28 +226,17 @@ export const runEndSchema = z.object({
   systemError: systemErrorSchema,
   /** The run ended in another way, and later starts failed. `agoMs`: time since the first of them. */
   failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
+  /** With `hostRestarted`: the node was not stopped first. */
+  isUnclean: z.boolean().optional(),
   /** Time since the last line of that run. */
   agoMs: z.number(),
 });
 export type RunEnd = z.infer<typeof runEndSchema>;
 
-/**
- * Why a connection to a peer failed although the peer answered. The node refused the peer's `certificate`, an `expired`
- * one, the `identity` that it claims, or its `data`. `refusedByPeer`: the peer refused the node. `largePackets`: the
- * handshake got no answer, while small packets passed. `corrupted`: TLS found changed bytes.
- */
-export const linkFlawSchema = z.enum([
-  'certificate',
-  'expired',
-  'identity',
-  'data',
-  'refusedByPeer',
-  'largePackets',
-  'corrupted',
-]);
-export type LinkFlaw = z.infer<typeof linkFlawSchema>;
-/** A flaw that lasts is recorded this often. */
-export const LINK_FLAW_AGAIN_MS = 10_000;
+/** Whether a run ended although nobody had asked the node to stop. */
+export function isCrash({ way, exitReason, isUnclean }: Omit<RunEnd, 'agoMs'>): boolean {
+  return way === 'hostRestarted' ? isUnclean === true : way !== 'stopped' && exitReason !== 'superseded';
+}
 
 /** Another program on the host. `amount` is in CPUs, in bytes written a second, or in bytes of memory. */
 export const neighbourSchema = z.object({

@@ -2,6 +2,7 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
+import { peerRefusalSchema } from '../cluster/link-flaws.ts';
 import { alarmSchema, stops } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
@@ -53,6 +54,10 @@ const loadedCertificatesSchema = z.object({
   revoked: z.number().optional(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
+
+/** `last` says how the last run ended, and follows the node's name. */
+export const repeatedCrashesSchema = z.object({ count: z.number(), withinMs: z.number(), last: z.string() });
+export type RepeatedCrashes = z.infer<typeof repeatedCrashesSchema>;
 
 const nodeClaimsSchema = z.object({
   nodeId: z.string(),
@@ -150,6 +155,10 @@ const nodeClaimsSchema = z.object({
   /** It grants turns for stops. Missing for nodes of earlier releases. */
   guardsStops: z.boolean().optional(),
   peers: z.array(peerSampleSchema),
+  /** Missing for nodes of earlier releases. */
+  refusals: z.array(peerRefusalSchema).optional(),
+  /** Only while the node keeps crashing. */
+  crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
 });
 

@@ -47,6 +47,10 @@ export const DISK_HANGS_AFTER_MS = 5000;
 /** A disk is slow if its median sync takes this long. A hard disk takes about 10 ms. */
 export const SLOW_SYNC_MS = 50;
 
+/** A node logs a warning for a single sync, or a pause of its event loop, of this length. */
+export const LONG_SYNC_MS = 250;
+export const LONG_PAUSE_MS = 250;
+
 /** Clients hardly notice commits that are faster, however unusual they are. */
 export const NOTICED_COMMIT_MS = 500;
 

@@ -132,6 +132,7 @@ const whileUp: Readonly<Record<string, Rule>> = {
     return target === undefined ? 'The records show no new leader.' : [step(found, 'failover', { target })];
   },
   clientsLoad: () => 'What the clients asked for is not recorded. Add a "load", or run them during the drill.',
+  memoryPressure: () => 'No drill takes memory away. A "pause" or "starved cpu" has a similar effect.',
   clockStepped: () => "No drill changes a host's clock.",
 };
 

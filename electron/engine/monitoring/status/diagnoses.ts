@@ -8,6 +8,7 @@ import {
   type Finding,
   isOfChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { refusalConditions } from '../../../../cluster-node/shared/judgement/refusal-conditions.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -40,7 +41,7 @@ interface AtNode {
 }
 
 /** These remedies are about the cluster, whichever node they are for. */
-const OF_CLUSTER: ReadonlySet<Remedy['kind']> = new Set(['healFaults', 'unwatchPorts', 'showClients']);
+const OF_CLUSTER: ReadonlySet<Remedy['kind']> = new Set(['healFaults', 'unwatchPorts', 'showClients', 'showPlan']);
 
 /** The resources whose lack makes clients fail in these ways. */
 const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
@@ -101,7 +102,13 @@ function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
     };
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
-    works || condition === 'nodeCutOff' || condition === 'diskSlow' ? reasonIn(finding) : reasonOf(member, status);
+    works ||
+    condition in refusalConditions ||
+    condition === 'nodeCrashing' ||
+    condition === 'nodeCutOff' ||
+    condition === 'diskSlow'
+      ? reasonIn(finding)
+      : reasonOf(member, status);
   return { condition, member, reason, advice: ownAdvice(finding, member, status) };
 }
 
@@ -109,7 +116,8 @@ function injectedReason({ condition, node }: Finding, member: MemberStatus, stat
   const by = (what: string) => ({ one: `is ${what} by an injected fault`, many: `are ${what} by an injected fault` });
   if (node?.isDisabled && member.fresh) return reasonOf(member, status);
   if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
-  if (conditions[condition].diagnosis?.[0] === 'cutOff') return isCutByFault(member, status) ? by('cut off') : null;
+  if (conditions[condition].diagnosis?.[0] === 'cutOff' && !(condition in refusalConditions))
+    return isCutByFault(member, status) ? by('cut off') : null;
   const holdsFault = holdingFaults(status.faults).some(({ nodes }) =>
     nodes.some(({ nodeId }) => nodeId === member.nodeId),
   );

@@ -212,12 +212,12 @@ export function adviceUnder(
   );
 }
 
-/** For a node that is cut off. null: no name is at fault, so network and firewalls are to be checked. */
+/** For a node that is cut off. null: no alarm says why. */
 export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
   const steps = status.members.flatMap((one) =>
     (one.sample?.activeAlarms ?? [])
       .filter(
-        ({ kind, memberSlot }) => kind === 'nameUnresolved' && (one === member || memberSlot === member.memberSlot),
+        ({ kind, memberSlot }) => memberSlot === member.memberSlot || (kind === 'nameUnresolved' && one === member),
       )
       .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
   );

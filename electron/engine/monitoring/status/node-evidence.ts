@@ -39,6 +39,8 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
     votes: votes(member),
     alarms: sample.activeAlarms,
+    refusals: sample.refusals,
+    crashes: sample.crashes,
     serving:
       sample.serving ?? earlierReport(stops(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
     store: sample.store,

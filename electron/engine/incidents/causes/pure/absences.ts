@@ -5,7 +5,7 @@ import type { Period } from '../../../../contract/period.ts';
 import { during, endingAt, lengthOf } from './periods.ts';
 
 /** A period in which the node had no process that served requests. */
-export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason' | 'systemError'> &
+export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason' | 'systemError' | 'isUnclean'> &
   Period & { readonly isOver: boolean };
 
 /** A sample reaches the disk within a second after its end. */

@@ -63,12 +63,14 @@ export interface Cause {
   readonly brief: (nodes: string) => string;
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
-  /** The console knows of it, so it can be ruled out without the nodes' records. */
-  readonly needsNoRecord?: true;
+  /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
+  readonly needsFineSamples?: true;
   /** Every occurrence in the records, also outside of the period. */
   find(facts: IndexedFacts): Found[];
   /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
   isFoundAsAnother?(facts: IndexedFacts): boolean;
+  /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
+  sign?(facts: IndexedFacts): string | null;
   /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
   against(facts: IndexedFacts): string | null;
 }

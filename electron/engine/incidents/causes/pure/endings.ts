@@ -150,7 +150,8 @@ export function ifExitsAreKnown(facts: IndexedFacts, text: string): string | nul
   const isUnexplained = (node: NodeFacts, absence: Absence) =>
     absence.way === 'failed'
       ? exitOf(absence) === undefined
-      : absence.way === 'killed' && !actAt(facts, { kinds: ['nodeKill'], node, atUnixMs: absence.fromUnixMs });
+      : absence.isUnclean === true ||
+        (absence.way === 'killed' && !actAt(facts, { kinds: ['nodeKill'], node, atUnixMs: absence.fromUnixMs }));
   return facts.nodes.some((node) => during(node.absences, facts).some((one) => isUnexplained(node, one))) ? null : text;
 }
 

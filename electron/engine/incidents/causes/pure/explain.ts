@@ -5,22 +5,19 @@ import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { Named } from './cause.ts';
 import { isConsequence, provesBite } from './consequences.ts';
+import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
 import { type Effect, effectInWords, effectOf } from './effect.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
+import { considered } from './ruled-out.ts';
 import { paused } from './rules/paused.ts';
 import { unheard } from './rules/unheard.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
-import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
-import { lasted } from './words.ts';
+import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
-/** A cause that begins this long after its effect did not start it. Old samples are ten seconds long. */
-const LATE_MS = 12_000;
-/** A cause that only probes find is dated less exactly than its symptoms, so it need not cover all of their time. */
-const COVERED_RATIO = 0.8;
 
 /** `timeZone` is for the times in sentences; default: that of this process. */
 export function explain(given: Facts, timeZone?: string): Explanation {
@@ -39,17 +36,19 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
   const isBystander = ({ nodes }: Named) =>
     suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
-  const { explains, faultOf, isIdle } = withFaults(
-    distinct,
-    matter,
-    (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one),
-  );
+  const {
+    explains: isCandidate,
+    faultOf,
+    isIdle,
+  } = withFaults(distinct, matter, (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one));
+  const coverage = coverageOf(facts, effect, distinct.filter(isCandidate));
+  const explains = (one: Named) => isCandidate(one) && coverage.accountsFor(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
     faultOf,
   });
-  const reasons = mainFirst(found.filter(explains), effect, isIdle);
+  const reasons = coverage.mainFirst(found.filter(explains), isIdle);
   const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !faultOf(one));
   const guilty = distinct.filter((one) => one.fault && explains(one));
   const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
@@ -75,7 +74,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
     ruledOut,
     ...remediesOf(facts.nodes),
     notKnown: [
-      ...unexplainedStart(effect, troubled),
+      ...coverage.notKnown,
       ...stillToCome(facts),
       ...missing,
       ...(missing.length > 0 && doubts.length === 0
@@ -112,18 +111,6 @@ const NO_REPAIR = advice('An injected fault did this. The next step applies only
 const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
   fault ? { ...one, remark: 'an injected fault did this', advice: joined([NO_REPAIR, one.advice]) } : one;
 
-const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
-
-/** What began with the effect comes before what had long been there. */
-function mainFirst<One extends Named>(
-  reasons: readonly One[],
-  effect: Effect | null,
-  isIdle: (one: Named) => boolean,
-): One[] {
-  const rank = (one: One) => 2 * Number(effect !== null && beginsWith(one, effect)) - Number(isIdle(one));
-  return reasons.toSorted((a, b) => rank(b) - rank(a));
-}
-
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {
   return Object.entries(causes).flatMap(([name, cause]) =>
@@ -152,30 +139,6 @@ function sayUnread(nodes: readonly NodeFacts[]): string {
 function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {
   if (effect === null) return !cause.explainsNothing || harm !== undefined;
   return effect.isHarm ? harm?.text === effect.text : !cause.explainsNothing;
-}
-
-/** The causes that were not found. `period`: the time that matters. */
-function considered(facts: IndexedFacts, found: readonly Named[], period: Period) {
-  const isBlind = isPartlyUnrecorded(facts, period);
-  const others = Object.entries(causes)
-    .filter(([name, { needsNoRecord }]) => !found.some((one) => one.name === name) && (!isBlind || needsNoRecord))
-    .filter(([, rule]) => !rule.isFoundAsAnother?.(facts))
-    .map(([cause, rule]) => ({ cause, title: rule.title, text: rule.against(facts) }));
-  const unmeasured = others.flatMap(({ title, text }) => (text === null ? `"${title}"` : []));
-  return {
-    ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text })),
-    doubts: [
-      ...(isBlind ? ['Causes are ruled out only if every node has a record of the time.'] : []),
-      ...(unmeasured.length > 0 ? [`Not measured, and so not ruled out: ${listed(unmeasured)}.`] : []),
-    ],
-  };
-}
-
-function unexplainedStart(effect: Period | null, reasons: Period | undefined): string[] {
-  if (effect === null || reasons === undefined || reasons.fromUnixMs - effect.fromUnixMs < LATE_MS) return [];
-  return [
-    `No cause is known for the first ${lasted({ fromUnixMs: effect.fromUnixMs, toUnixMs: reasons.fromUnixMs })}.`,
-  ];
 }
 
 export function withSymptomsFolded(all: readonly Named[]): Named[] {

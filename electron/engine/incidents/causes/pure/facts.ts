@@ -115,6 +115,9 @@ export function hangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
 /** False if a node ran an earlier release, which measures less. */
 export const isCurrent = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
 
+/** The sample summarises ten seconds or more. A sample that is long only because of a pause does not. */
+export const isCoarse = ({ spanMs, longestPauseMs: pauseMs }: RecordedSample) => spanMs - (pauseMs ?? 0) > 5000;
+
 export function longestPauseMs(node: NodeFacts, period: Period): number {
   return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
 }
@@ -129,10 +132,11 @@ export function standsOut(
   return best !== null && (median(episode.parts, figure) ?? 0) > best * STANDS_OUT_RATIO;
 }
 
-/** The worst value in the period as a sentence; null: the figure was not recorded. */
+/** The worst value in the period as a sentence; null: a node that ran has not recorded the figure. */
 export function atWorst(indexed: IndexedFacts, figure: Figure<Sample>, say: (value: number) => string): string | null {
   const worst = highest(indexed.samples, figure);
-  return worst === null ? null : say(worst);
+  const lacksIt = (samples: readonly Sample[]) => samples.length > 0 && samples.every((one) => figure(one) === null);
+  return worst === null || indexed.nodes.some(({ samples }) => lacksIt(during(samples, indexed))) ? null : say(worst);
 }
 
 /** The node's events of one kind, each with the time that it took. */

@@ -3,7 +3,11 @@
  * while the records show that both ends were running.
  */
 
-import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  isRefusal,
+  LINK_FLAW_AGAIN_MS,
+  type LinkFlaw,
+} from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
@@ -29,6 +33,7 @@ import {
   widened,
 } from './periods.ts';
 import { highest, total } from './statistics.ts';
+import { duration } from './words.ts';
 
 /** After a longer pause of either end, queues drain and say nothing about the link. */
 const MOST_PAUSE_MS = 250;
@@ -106,7 +111,7 @@ export const isSameLink = (a: Link, b: Link) =>
 
 /** The times in which a link carried nothing because one end refused the other. */
 export function refusalsOf(facts: IndexedFacts): (LinkEpisode & { readonly flaws: readonly Flaw[] })[] {
-  const all = flawsOf(facts).filter(({ flaw }) => flaw !== 'largePackets' && flaw !== 'corrupted');
+  const all = flawsOf(facts).filter(({ flaw }) => isRefusal(flaw));
   return linksOf(facts).flatMap(({ reports, ...link }) => {
     const known = all.filter((flaw) => isSameLink(flaw, link));
     const suspect = episodesOf(known.map((flaw) => widened(flaw, LINK_FLAW_AGAIN_MS)));
@@ -212,6 +217,22 @@ export const hasFlaws = (facts: IndexedFacts) =>
 /** `text`, unless a link was silent and its nodes are of an earlier release, which does not record why. */
 export function ifLinksAreKnown(facts: IndexedFacts, text: string): string | null {
   return isCurrent(facts) || reportsIn(facts).every(({ heartbeats }) => heartbeats) ? text : null;
+}
+
+/** The longest time in the period without a heartbeat between two running nodes, if heartbeats were late or lost. */
+export function signOfInterruption(facts: IndexedFacts): string | null {
+  const [worst] = interruptions(facts)
+    .flatMap(({ parts }) => parts)
+    .filter((link) => overlap(link, facts))
+    .sort((a, b) => longestSilenceMs(b) - longestSilenceMs(a));
+  return worst
+    ? `${worst.receiver.name} missed heartbeats from ${worst.sender.name} for ${duration(longestSilenceMs(worst))}`
+    : null;
+}
+
+export function signOfFlaw(facts: IndexedFacts, isMeant: (flaw: LinkFlaw) => boolean): string | null {
+  const found = flawsOf(facts).find((one) => isMeant(one.flaw) && overlap(widened(one, LINK_FLAW_AGAIN_MS), facts));
+  return found ? `${found.receiver.name} reported "${found.text}"` : null;
 }
 
 /** `text` says what to look for. The check of hosts tries each link. */

@@ -29,6 +29,7 @@ import { linkCut } from './rules/link-cut.ts';
 import { linkLossy } from './rules/link-lossy.ts';
 import { linkSlow } from './rules/link-slow.ts';
 import { majorityGone } from './rules/majority-gone.ts';
+import { memoryPressure } from './rules/memory-pressure.ts';
 import { nameUnresolved } from './rules/name-unresolved.ts';
 import { outOfDescriptors } from './rules/out-of-descriptors.ts';
 import { outOfMemory } from './rules/out-of-memory.ts';
@@ -55,6 +56,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   failed,
   stopped,
   diskFull,
+  memoryPressure,
   paused,
   slowDisk,
   addressChanged,

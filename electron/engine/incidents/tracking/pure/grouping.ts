@@ -126,5 +126,6 @@ function symptomOf(kept: KeptSymptom) {
     endedAtUnixMs,
     isEndKnown,
     ...(kept.isApproximate && { isApproximate: true }),
+    ...(kept.crashes && { crashes: kept.crashes }),
   };
 }

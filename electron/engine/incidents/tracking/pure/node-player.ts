@@ -1,4 +1,9 @@
 /** Plays one node's recording: what is known of the node at each moment. */
+import {
+  isRefusal,
+  LINK_FLAW_AGAIN_MS,
+  type PeerRefusal,
+} from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type {
@@ -19,6 +24,7 @@ export interface NodeMoment {
   /** Why it did not run. */
   readonly absence: { readonly way: RunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
+  readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
 /** The returned function takes moments in ascending order. */
@@ -26,6 +32,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
   );
+  const refusalsAt = refusalPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
   let next = 0;
   return (atUnixMs) => {
@@ -39,7 +46,14 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + STEP_MS < atUnixMs)
       return { ...without, absence: { way: 'paused', text: 'stood still' } };
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
-    return { node, sample, isStill, absence: null, alarms: withFigures(alarmsAt(atUnixMs), sample) };
+    return {
+      node,
+      sample,
+      isStill,
+      absence: null,
+      alarms: withFigures(alarmsAt(atUnixMs), sample),
+      refusals: refusalsAt(atUnixMs),
+    };
   };
 }
 
@@ -62,6 +76,19 @@ export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) =
   };
 }
 
+/** A refusal that is not recorded again has ended. */
+function refusalPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => PeerRefusal[] {
+  const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
+  let next = 0;
+  return (atUnixMs) => {
+    for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
+      const { flaw, memberSlot } = event;
+      if (flaw && memberSlot && isRefusal(flaw)) latest.set(memberSlot, { memberSlot, flaw, atUnixMs: event.atUnixMs });
+    }
+    return [...latest.values()].filter((one) => atUnixMs - one.atUnixMs <= LINK_FLAW_AGAIN_MS + 2 * STEP_MS);
+  };
+}
+
 function alarmPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => Alarm[] {
   const active = new Map<string, Alarm>();
   let next = 0;
@@ -71,7 +98,7 @@ function alarmPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => 
       if (kind === 'runBegan') active.clear();
       const key = `${alarm?.kind} ${memberSlot}`;
       if (alarm?.isOver) active.delete(key);
-      else if (alarm) active.set(key, { kind: alarm.kind, text });
+      else if (alarm) active.set(key, { kind: alarm.kind, text, ...(memberSlot && { memberSlot }) });
     }
     return [...active.values()];
   };

@@ -94,6 +94,7 @@ function reportOf(moment: NodeMoment, sample: RecordedSample, electionTimeoutMs:
     doubts: sample.peers.filter(({ isDiskFull }) => isDiskFull === 1).map(({ memberSlot }) => memberSlot),
     votes: !stops(alarms, 'votes'),
     alarms,
+    refusals: moment.refusals,
     serving: isStalled ? { ...serving, stalledMs: STALLED_MS } : serving,
   };
 }

@@ -9,6 +9,7 @@ import { type Trouble, troublesOf } from '../../../../../cluster-node/shared/jud
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
 import type { Thresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
+import { crashesIn } from './crashes.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 import { findingPlayerOf, type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
 import { isOfMaintenance, isPlanned } from './planned.ts';
@@ -66,6 +67,7 @@ export function replay(given: Replay): readonly KeptSymptom[] {
       thresholds.lastsSeconds * 1000,
     );
   }
+  log.merge(crashesIn(facts, cluster), facts.toUnixMs);
   for (const symptom of log.symptoms)
     if ([symptom.beganAtUnixMs, symptom.endedAtUnixMs].some((edge) => edge !== null && isBlurred(facts.nodes, edge)))
       log.put({ ...symptom, isApproximate: true });

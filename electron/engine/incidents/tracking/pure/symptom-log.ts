@@ -3,6 +3,7 @@ import { conditionNames } from '../../../../../cluster-node/shared/judgement/jud
 import { type Recurrence, Recurrences } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
 import type { Trouble } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Symptom } from '../../../../contract/incidents.ts';
+import { isSameSeries, joinSeries } from './crashes.ts';
 import { type KeptSymptom, numberOf } from './kept-symptom.ts';
 
 /** What is wrong at one moment. */
@@ -118,7 +119,8 @@ export class SymptomLog {
     for (const found of recorded.toSorted(newestFirst).reverse()) {
       const touched = this.symptoms.filter((one) => one.key === found.key && touch(one, found));
       const [later, known] = [touched[0], touched.at(-1)];
-      if (known && later && later !== known && found.endedAtUnixMs === null && later.foundIn === 'recordings')
+      if (found.crashes) this.#addCrashes(found);
+      else if (known && later && later !== known && found.endedAtUnixMs === null && later.foundIn === 'recordings')
         this.#join(known, later);
       else if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
       else {
@@ -128,6 +130,14 @@ export class SymptomLog {
         if (staysOpen) this.#tracked.set(key, { sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
       }
     }
+  }
+
+  /** Crashes that are found later may connect two series. */
+  #addCrashes(found: KeptSymptom): void {
+    const same = this.symptoms.filter((one) => isSameSeries(one, found));
+    if (same.length === 0) return this.#add(found);
+    this.symptoms = this.symptoms.filter((one) => !same.includes(one));
+    this.put([...same.reverse(), found].reduce(joinSeries));
   }
 
   /** Recordings are searched newest first, so the end of a long symptom may be found before its connection to the start. */

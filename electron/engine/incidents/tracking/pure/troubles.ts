@@ -120,13 +120,13 @@ function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): 
   return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
 }
 
-/** Without those of hosts, of which the console knows more than their nodes do. */
+/** Without those of hosts, of which the console knows more than their nodes do. Crashes come from crash-watch.ts. */
 function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): Trouble[] {
   const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
   const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;
   const hasLastedMs = Math.max(0, status.nowUnixMs - Math.max(status.cluster.createdAtUnixMs, dueAtUnixMs));
   return troublesOf(verdictOf(status))
-    .filter(({ kind }) => kind !== 'host')
+    .filter(({ kind, condition }) => kind !== 'host' && condition !== 'nodeCrashing')
     .map((trouble) =>
       trouble.kind === 'certificates' && trouble.condition !== 'clientCertificateExpiring'
         ? { ...trouble, hasLastedMs }

@@ -2,6 +2,7 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal, weights } from '../cause.ts';
 import { alarmsFor } from '../endings.ts';
+import { isCurrent } from '../facts.ts';
 import { episodesOf, periodOf } from '../periods.ts';
 
 export const alarmActivated: Cause = {
@@ -22,5 +23,5 @@ export const alarmActivated: Cause = {
         runbook: 'quota-reached',
       }),
     })),
-  against: () => 'No node reported an activated alarm.',
+  against: (facts) => (isCurrent(facts) ? 'No node reported an activated alarm.' : null),
 };

@@ -2,6 +2,7 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
 import { alarmed, showLog } from '../endings.ts';
+import { isCurrent } from '../facts.ts';
 
 export const alarmRaised: Cause = {
   title: 'Another alarm',
@@ -13,5 +14,5 @@ export const alarmRaised: Cause = {
       says: () => 'had an alarm',
       mend: (node) => advice(`Do what the alarm says. The log of ${node.name} has the details.`, showLog(node)),
     }),
-  against: () => 'No node reported an alarm of another kind.',
+  against: (facts) => (isCurrent(facts) ? 'No node reported an alarm of another kind.' : null),
 };

@@ -1,7 +1,7 @@
 /** A node fetched a snapshot, or worked through slots that the others had decided long before. */
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, inJournal, nodeSeries } from '../cause.ts';
-import { eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
+import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { during, endingAt, episodesOf, periodOf } from '../periods.ts';
 
 const BEHIND_MS = 2000;
@@ -9,6 +9,7 @@ const BEHIND_MS = 2000;
 export const catchUp: Cause = {
   title: 'Catch-up',
   brief: (nodes) => `${nodes} catching up`,
+  needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) => {
       const fetched = eventsOf(node, 'snapshotFetched');
@@ -24,7 +25,12 @@ export const catchUp: Cause = {
         symptomOf: ['slowDisk', 'cpuStarved', 'paused', 'linkCut', 'linkLossy', 'linkSlow'],
       }));
     }),
-  against: () => 'No node fetched a snapshot or worked through a backlog.',
+  against: (facts) =>
+    atWorst(
+      facts,
+      ({ appliedUpTo }) => appliedUpTo,
+      () => 'No node fetched a snapshot or worked through a backlog.',
+    ),
 };
 
 /**

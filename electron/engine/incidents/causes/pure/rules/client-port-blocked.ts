@@ -47,6 +47,7 @@ export const clientPortBlocked: Cause = {
   title: 'Client port blocked',
   brief: (nodes) => `client port of ${nodes} blocked`,
   explainsNothing: true,
+  needsFineSamples: true,
   find: (facts) => {
     const blocked = facts.nodes.flatMap((node) => blockages(facts, node));
     const byPeers = blocked.map((one) => {
@@ -56,6 +57,14 @@ export const clientPortBlocked: Cause = {
       return { ...one, harm: cannotConnect(isAll) };
     });
     return [...byPeers, ...seenOnlyByConsole(facts)].map((one) => withInjectedFault(facts, one));
+  },
+  sign: (facts) => {
+    const failing = facts.nodes.filter((node) =>
+      probesOf(facts, node).some(
+        (probe) => ways[probe.state] && overlap(probe, facts) && !wasAway(node, endingAt(probe.toUnixMs, STALE_MS)),
+      ),
+    );
+    return failing.length > 0 ? `probes of ${namesOf(failing)} failed` : null;
   },
   against: (facts) =>
     !facts.brokenPaths?.some(({ state }) => ways[state]) &&

@@ -2,6 +2,7 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
 import { ifCounted, type Refusal, turnedAway } from '../refusals.ts';
+import { signInCounts } from '../signs.ts';
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 const access = advice(
@@ -44,5 +45,18 @@ export const clientsUnauthorized: Cause = {
   brief: () => 'clients not authorized',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
+  sign: (facts) =>
+    signInCounts(
+      facts,
+      [
+        'unauthenticatedCalls',
+        'deniedCalls',
+        'untrustedHandshakes',
+        'noCertificateHandshakes',
+        'revokedHandshakes',
+        'protocolHandshakes',
+      ],
+      "a client's credentials",
+    ),
   against: (facts) => ifCounted(facts, 'No client was repeatedly refused for its user or its certificate.'),
 };

@@ -1,7 +1,8 @@
 /** A node's wall clock jumped. The protocol runs on monotonic clocks, so this shifts the times in its log and delays nothing. */
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal } from '../cause.ts';
-import { eventsOf } from '../facts.ts';
+import { eventsOf, wasAway } from '../facts.ts';
+import { signOfFlaw } from '../links.ts';
 import { endingAt } from '../periods.ts';
 import { duration } from '../words.ts';
 
@@ -25,5 +26,11 @@ export const clockStepped: Cause = {
         };
       }),
     ),
-  against: () => 'No node saw its wall clock jump against its monotonic clock.',
+  sign: (facts) =>
+    signOfFlaw(facts, (flaw) => flaw === 'notYetValid' || flaw === 'peerClockBehind' || flaw === 'expired'),
+  against: (facts) =>
+    // A node cannot see a step between two of its runs.
+    facts.nodes.some((node) => wasAway(node, facts))
+      ? null
+      : 'No node saw its wall clock jump against its monotonic clock.',
 };

@@ -1,4 +1,6 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
+import { BUSY_CPU_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { waitsForCpu } from '../../../../../../cluster-node/shared/judgement/evidence.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
@@ -12,6 +14,7 @@ import {
   wasAway,
 } from '../facts.ts';
 import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
+import { signAbove } from '../signs.ts';
 import { type Figure, median, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
@@ -40,12 +43,23 @@ const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample
 export const cpuStarved: Cause = {
   title: 'CPU starved or stolen',
   brief: (nodes) => `${nodes} starved of CPU`,
+  needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
         .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
         .map((episode) => starvation(facts, node, episode)),
     ),
+  sign: (facts) =>
+    signAbove(facts, (sample) => Number(waitsForCpu(sample)), { limit: 1, say: () => 'had to wait for a CPU' }) ??
+    signAbove(facts, ({ stolenRatio }) => stolenRatio, {
+      limit: STOLEN_RATIO,
+      say: (ratio) => `lost ${percent(ratio)} of its CPUs to the hypervisor`,
+    }) ??
+    signAbove(facts, ({ cpuRatio }) => cpuRatio, {
+      limit: BUSY_CPU_RATIO,
+      say: (ratio) => `ran on a host that was ${percent(ratio)} busy`,
+    }),
   against: (facts) =>
     atWorst(
       facts,
@@ -90,6 +104,6 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
         `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
       ),
     ],
-    symptomOf: standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'],
+    symptomOf: ['memoryPressure', ...(standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'])],
   };
 }

@@ -3,6 +3,7 @@ import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inJournal } from '../cause.ts';
 import { alarmed, endings, ifExitsAreKnown } from '../endings.ts';
 import type { NodeFacts } from '../facts.ts';
+import { signOnHost } from '../signs.ts';
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
@@ -18,6 +19,7 @@ export const diskFailed: Cause = {
     ...alarmed(facts, { cause: 'diskFailed', mend, says: () => 'could not read back its log from its disk' }),
     ...facts.nodes.flatMap(unnoticed),
   ],
+  sign: (facts) => signOnHost(facts, ['drive', 'array']),
   against: (facts) => ifExitsAreKnown(facts, 'No node met an error of its disk or a read-only file system.'),
 };
 

@@ -1,9 +1,11 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
+import { FULL_DISK_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, hostSeries, inChart, inJournal } from '../cause.ts';
 import { endings } from '../endings.ts';
 import { atWorst, type NodeFacts } from '../facts.ts';
 import { episodesOf, periodOf } from '../periods.ts';
+import { signAbove, signOnHost } from '../signs.ts';
 import { percent } from '../words.ts';
 
 const mend = ({ hostName }: NodeFacts) =>
@@ -30,6 +32,11 @@ export const diskFull: Cause = {
       })),
     ),
   ],
+  sign: (facts) =>
+    signAbove(facts, ({ diskUsedRatio }) => diskUsedRatio, {
+      limit: FULL_DISK_RATIO,
+      say: (ratio) => `had a disk that was ${percent(ratio)} full`,
+    }) ?? signOnHost(facts, ['space']),
   against: (facts) =>
     atWorst(
       facts,

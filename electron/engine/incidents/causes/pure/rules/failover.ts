@@ -1,12 +1,13 @@
 /** An operator moved the leadership. */
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inAudit } from '../cause.ts';
+import { leadersIn } from '../effect.ts';
 import { periodOf } from '../periods.ts';
 
 export const failover: Cause = {
   title: 'Failover by an operator',
   brief: () => 'failover by an operator',
-  needsNoRecord: true,
+  needsFineSamples: true,
   find: (facts) =>
     facts.acts
       .filter(({ kind }) => kind === 'failover')
@@ -20,5 +21,7 @@ export const failover: Cause = {
         }),
         evidence: [inAudit(act)],
       })),
-  against: () => 'This console asked for no failover.',
+  against: (facts) =>
+    // Another console or a client can also move the leadership.
+    leadersIn(facts, facts).length > 1 ? null : 'The leader did not change, and this console asked for no failover.',
 };

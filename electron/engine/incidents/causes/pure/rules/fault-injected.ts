@@ -1,9 +1,11 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
+import { LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { eventsOf, type IndexedFacts } from '../facts.ts';
+import { signOfInterruption } from '../links.ts';
 import { endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
 import { highest, lowest } from '../statistics.ts';
 import { namesOf } from '../words.ts';
@@ -14,7 +16,14 @@ export const faultInjected: Cause = {
   title: 'Fault injected',
   brief: () => 'injected fault',
   find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
-  against: () => 'Neither this console nor a node recorded an injected fault.',
+  against: (facts) => {
+    // A host holds pauses and packet faults, so the node does not record those of another console.
+    const mayBeOnHost =
+      signOfInterruption(facts) !== null ||
+      facts.nodes.some(({ standstill }) => standstill !== null) ||
+      facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= LONG_PAUSE_MS);
+    return mayBeOnHost ? null : 'Neither this console nor a node recorded an injected fault.';
+  },
 };
 
 const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>

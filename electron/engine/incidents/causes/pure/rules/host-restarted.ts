@@ -1,7 +1,7 @@
 /** The boot id of the host changed between two runs of the node. */
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
-import { endings } from '../endings.ts';
+import { endings, hasFailed } from '../endings.ts';
 
 export const hostRestarted: Cause = {
   title: 'Host restarted',
@@ -15,5 +15,7 @@ export const hostRestarted: Cause = {
           hosts: [hostName],
         }),
     }),
-  against: () => 'No host changed its boot id.',
+  against: (facts) =>
+    // After an exit with an error, the record does not say whether the host also restarted.
+    hasFailed(facts) ? null : 'No host changed its boot id.',
 };

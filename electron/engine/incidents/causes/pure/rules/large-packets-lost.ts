@@ -2,7 +2,7 @@
 import type { Period } from '../../../../../contract/period.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
-import { checkLinks, flawsOf, ifLinksAreKnown, interruptions, placeOf } from '../links.ts';
+import { checkLinks, flawsOf, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
 import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
@@ -31,7 +31,9 @@ export const largePacketsLost: Cause = {
         };
       }),
   isFoundAsAnother: (facts) => flawsOf(facts).some((one) => one.flaw === 'largePackets' && overlap(one, facts)),
-  against: (facts) => ifLinksAreKnown(facts, 'No handshake between nodes stalled while small packets passed.'),
+  against: (facts) =>
+    // Only a new handshake tests the path, and a short stall does not cause one.
+    signOfInterruption(facts) === null ? ifLinksAreKnown(facts, 'No link between running nodes stalled.') : null,
 };
 
 /** A link between two followers may carry no large message. Their probes of each other's client port do. */

@@ -10,6 +10,7 @@ import {
   longestSilenceMs,
   placeOf,
   reportsIn,
+  signOfInterruption,
 } from '../links.ts';
 import { lengthOf, periodOf } from '../periods.ts';
 import { duration } from '../words.ts';
@@ -53,6 +54,7 @@ export const linkCut: Cause = {
         };
       }),
   isFoundAsAnother: hasFlaws,
+  sign: (facts) => signOfInterruption(facts),
   against: (facts) =>
     reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

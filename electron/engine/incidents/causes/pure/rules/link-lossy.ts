@@ -8,8 +8,10 @@ import {
   longestSilenceMs,
   placeOf,
   reportsIn,
+  signOfInterruption,
 } from '../links.ts';
 import { during, lengthOf, periodOf } from '../periods.ts';
+import { signOnHost } from '../signs.ts';
 import { total } from '../statistics.ts';
 import { duration } from '../words.ts';
 
@@ -60,5 +62,6 @@ export const linkLossy: Cause = {
         };
       }),
   isFoundAsAnother: hasFlaws,
+  sign: (facts) => signOfInterruption(facts) ?? signOnHost(facts, ['network']),
   against: (facts) => (reportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
 };

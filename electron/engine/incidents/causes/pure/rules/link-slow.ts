@@ -1,9 +1,9 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
-import type { Report } from '../facts.ts';
-import { badEpisodes, checkLinks, linksOf, placeOf, reportsIn, SLOW_TRIP_MS } from '../links.ts';
-import { episodesOf, lengthOf, periodOf } from '../periods.ts';
-import { limitOver, median, total, usual } from '../statistics.ts';
+import type { IndexedFacts, Report } from '../facts.ts';
+import { badEpisodes, checkLinks, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
+import { during, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
+import { highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_TRIP_MS };
@@ -11,14 +11,19 @@ const LASTING_MS = 2500;
 
 const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;
 
+function slowLinks(facts: IndexedFacts) {
+  return linksOf(facts).flatMap((link) => {
+    const limitMs = limitOver(usual(link.reports, tripMs), SLOW_MS);
+    return badEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
+  });
+}
+
 export const linkSlow: Cause = {
   title: 'Link slow',
   brief: (nodes) => `slow network at ${nodes}`,
+  needsFineSamples: true,
   find: (facts) => {
-    const slow = linksOf(facts).flatMap((link) => {
-      const limitMs = limitOver(usual(link.reports, tripMs), SLOW_MS);
-      return badEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
-    });
+    const slow = slowLinks(facts);
     return episodesOf(slow, 0)
       .filter((group) => group.parts.some(({ parts }) => total(parts, lengthOf) >= LASTING_MS))
       .map((group) => {
@@ -47,8 +52,15 @@ export const linkSlow: Cause = {
         };
       });
   },
+  sign: (facts) => {
+    const [link] = slowLinks(facts).filter((one) => overlap(one, facts));
+    return link
+      ? `a round trip from ${link.receiver.name} to ${link.sender.name} took ${duration(highest(link.parts, tripMs))}`
+      : null;
+  },
   against: (facts) => {
-    const typicalMs = median(reportsIn(facts), tripMs);
-    return typicalMs === null ? null : `No link stayed slow; the median round trip took ${duration(typicalMs)}.`;
+    const medians = linksOf(facts).map(({ reports }) => median(during(reports, facts), tripMs));
+    if (medians.length === 0 || medians.includes(null)) return null;
+    return `No link was slower than usual; the median round trip of the slowest link took ${duration(highest(medians, (ms) => ms))}.`;
   },
 };

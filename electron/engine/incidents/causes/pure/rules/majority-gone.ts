@@ -2,6 +2,9 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { withoutMajority } from '../effect.ts';
+import { wasAway } from '../facts.ts';
+import { during } from '../periods.ts';
+import { namesOf } from '../words.ts';
 
 export const majorityGone: Cause = {
   title: 'Majority gone',
@@ -21,6 +24,12 @@ export const majorityGone: Cause = {
         ),
       ],
     })),
+  sign: (facts) => {
+    const affected = facts.nodes.filter(
+      (node) => wasAway(node, facts) || during(node.samples, facts).some(({ hasQuorum }) => (hasQuorum ?? 1) < 1),
+    );
+    return 2 * affected.length >= facts.nodes.length ? `${namesOf(affected)} had no quorum at some point` : null;
+  },
   against: (facts) =>
     facts.samples.some(({ hasQuorum }) => hasQuorum)
       ? 'The cluster never lost its majority for more than a moment.'

@@ -2,10 +2,10 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
 import { neighbourOf } from '../culprits.ts';
-import { endings, ifExitsAreKnown } from '../endings.ts';
-import { atWorst, type NodeFacts } from '../facts.ts';
+import { endings } from '../endings.ts';
+import { type NodeFacts } from '../facts.ts';
 import { endingAt } from '../periods.ts';
-import { percent } from '../words.ts';
+import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
 
 /** A node that is short of memory looks twice in this time for who holds it. */
 const BEFORE_MS = 60_000;
@@ -24,12 +24,6 @@ export const outOfMemory: Cause = {
       ...one,
       remark: one.nodes[0] && neighbourOf(one.nodes[0], endingAt(one.fromUnixMs, BEFORE_MS), 'memory'),
     })),
-  against: (facts) => {
-    const text = atWorst(
-      facts,
-      ({ memoryUsedRatio }) => memoryUsedRatio,
-      (ratio) => `No node died for lack of memory; the fullest host used ${percent(ratio)}.`,
-    );
-    return text && ifExitsAreKnown(facts, text);
-  },
+  sign: signOfFullMemory,
+  against: memoryInUse,
 };

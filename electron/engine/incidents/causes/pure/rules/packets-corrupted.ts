@@ -1,7 +1,7 @@
 /** TLS found that bytes between two nodes had changed on the way, which TCP's checksum had let pass. */
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
-import { checkLinks, flawsOf, ifLinksAreKnown, placeOf } from '../links.ts';
+import { checkLinks, flawsOf, ifLinksAreKnown, placeOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf, widened } from '../periods.ts';
 
 /** Each time, the connection ends, and it takes a moment until the next one carries messages. */
@@ -32,5 +32,6 @@ export const packetsCorrupted: Cause = {
         };
       });
   },
+  sign: (facts) => signOfFlaw(facts, (flaw) => flaw === 'corrupted'),
   against: (facts) => ifLinksAreKnown(facts, 'TLS did not repeatedly find changed bytes between nodes.'),
 };

@@ -1,10 +1,12 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
+import { LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { advice, joined } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
 import { endings, showLog } from '../endings.ts';
 import { atWorst, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { lengthOf } from '../periods.ts';
+import { signAbove } from '../signs.ts';
 import { duration } from '../words.ts';
 
 const SHORTEST_MS = 300;
@@ -16,6 +18,11 @@ export const paused: Cause = {
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
     ...endings(facts, { cause: 'paused', mend }),
   ],
+  sign: (facts) =>
+    signAbove(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
+      limit: LONG_PAUSE_MS,
+      say: (ms) => `paused for ${duration(ms)}`,
+    }),
   against: (facts) =>
     atWorst(
       facts,
@@ -48,7 +55,7 @@ function pastPauses(node: NodeFacts): Found[] {
             `${node.name} paused for ${duration(lengthOf(pause))}; within ${duration(sample.spanMs)} ${cpu}.`,
           ),
         ],
-        symptomOf: ['cpuStarved', ...(isBusy ? ['snapshot', 'catchUp', 'clientsLoad'] : [])],
+        symptomOf: ['memoryPressure', 'cpuStarved', ...(isBusy ? ['snapshot', 'catchUp', 'clientsLoad'] : [])],
       };
     });
 }
@@ -65,6 +72,7 @@ function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
       nodes: [node],
       time: `${facts.at(period.fromUnixMs)} and has not resumed`,
       evidence: [inChart(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      symptomOf: ['memoryPressure'],
       advice: joined([
         mend(node),
         advice(`Restart ${node.name} if it stays frozen.`, { kind: 'restartNode', node: node.name }),

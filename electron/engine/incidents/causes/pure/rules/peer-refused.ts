@@ -1,13 +1,16 @@
 /** Two nodes reached each other, and one refused the other's certificate, identity or data. */
-import type { LinkFlaw } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { isRefusal, type LinkFlaw } from '../../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
+import { nodesAtFault, refusedLink } from '../../../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { showLog } from '../endings.ts';
 import type { NodeFacts } from '../facts.ts';
-import { type Flaw, ifLinksAreKnown, placeOf, refusalsOf } from '../links.ts';
+import { type Flaw, ifLinksAreKnown, refusalsOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
+import { hadWrongClock } from './certificates-expired.ts';
 
 const putBack = (node: NodeFacts) =>
   advice(`The plan shows which files of ${node.name} differ: apply it.`, { kind: 'showPlan' });
@@ -36,7 +39,23 @@ const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) =
   ['certificate', 'its certificate is of another CA', putBack],
 ];
 
-const refusedIn = ({ flaw, sender, receiver }: Flaw) => (flaw === 'refusedByPeer' ? receiver : sender);
+const linkOf = ({ flaw, sender, receiver }: Flaw) =>
+  refusedLink(receiver.memberSlot, { memberSlot: sender.memberSlot, flaw });
+
+/** Such a node refuses every certificate as not valid yet. */
+function clockBehind(nodes: readonly NodeFacts[]) {
+  const hosts = [...new Set(nodes.map(({ hostName }) => hostName))];
+  const clock = `clock${hosts.length > 1 ? 's' : ''}`;
+  return {
+    text: `the ${clock} of ${listed(hosts)} ${hosts.length > 1 ? 'were' : 'was'} behind`,
+    remark: `${namesOf(nodes)} refused the cluster's certificates as not valid yet`,
+    briefs: [`wrong ${clock} on ${namesOf(nodes)}`, `wrong ${clock}`],
+    advice: advice(`Set the ${clock} of ${listed(hosts)}, and enable NTP. Nodes reconnect automatically.`, {
+      kind: 'checkHosts',
+      hosts,
+    }),
+  };
+}
 
 export const peerRefused: Cause = {
   title: 'Peer refused',
@@ -44,8 +63,11 @@ export const peerRefused: Cause = {
   find: (facts) =>
     episodesOf(refusalsOf(facts), 0).flatMap((episode) => {
       const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];
-      const refused = [...new Set(flaws.map(refusedIn))];
-      const nodes = refused.length === 1 ? refused : placeOf(episode.parts).nodes;
+      const links = flaws.map(linkOf);
+      const atFault = nodesAtFault(links);
+      const refused = facts.nodes.filter(({ memberSlot }) => links.some((link) => link.refused === memberSlot));
+      const nodes = facts.nodes.filter(({ memberSlot }) => atFault.has(memberSlot));
+      const behind = nodes.filter(({ memberSlot }) => atFault.get(memberSlot) === 'clock');
       const [node] = nodes;
       if (node === undefined) return [];
       const others = flaws.flatMap(({ sender, receiver }) => [sender, receiver]).filter((one) => !nodes.includes(one));
@@ -55,15 +77,20 @@ export const peerRefused: Cause = {
       return {
         ...periodOf(episode),
         nodes,
-        text: nodes.length === 1 ? `${node.name} on ${node.hostName} ${did}` : `${namesOf(nodes)} refused each other`,
+        text:
+          nodes.length === 1
+            ? `${node.name} on ${node.hostName} ${did}`
+            : `${namesOf([...nodes, ...others])} refused each other`,
         remark:
           refused.includes(node) && nodes.length === 1
             ? why
             : way && `over ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
         evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
         advice: mend?.(node) ?? advice(`The log of ${node.name} has the reason.`, showLog(node)),
-        symptomOf: flaws.some(({ flaw }) => flaw === 'expired') ? ['certificatesExpired'] : [],
+        symptomOf: flaws.some(({ flaw }) => flaw === 'expired') && !hadWrongClock(facts) ? ['certificatesExpired'] : [],
+        ...(behind.length > 0 && clockBehind(behind)),
       };
     }),
+  sign: (facts) => signOfFlaw(facts, isRefusal),
   against: (facts) => ifLinksAreKnown(facts, 'No node refused the certificate, identity or data of a peer.'),
 };

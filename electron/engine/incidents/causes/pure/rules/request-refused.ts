@@ -2,6 +2,7 @@
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
 import { ifCounted, type Refusal, turnedAway } from '../refusals.ts';
+import { signInCounts } from '../signs.ts';
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 
@@ -47,6 +48,12 @@ export const requestRefused: Cause = {
   brief: () => 'requests refused',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
+  sign: (facts) =>
+    signInCounts(
+      facts,
+      ['tooLargeCalls', 'overloadedCalls', 'internalCalls', 'overLimitHandshakes'],
+      'a request or connection',
+    ),
   against: (facts) =>
     ifCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
 };

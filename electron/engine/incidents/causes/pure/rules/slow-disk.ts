@@ -1,6 +1,10 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
 
-import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  DISK_HANGS_AFTER_MS,
+  LONG_SYNC_MS,
+  SLOW_SYNC_MS,
+} from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
@@ -10,12 +14,14 @@ import {
   hangOf,
   hearsay,
   type IndexedFacts,
+  isCoarse,
   longestPauseMs,
   type NodeFacts,
   type Sample,
   standsOut,
 } from '../facts.ts';
 import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { signAbove } from '../signs.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
@@ -54,13 +60,21 @@ export const slowDisk: Cause = {
       ...unrecorded(node),
     ]);
   },
+  sign: (facts) =>
+    signAbove(facts, ({ longestSyncMs }) => longestSyncMs, {
+      limit: LONG_SYNC_MS,
+      say: (ms) => `waited ${duration(ms)} for a sync`,
+    }) ??
+    signAbove(facts, (sample) => (isCoarse(sample) ? sample.longestSyncMs : typicalMs(sample)), {
+      limit: SLOW_SYNC_MS,
+      say: (ms) => `needed ${duration(ms)} per sync`,
+    }),
   against: (facts) =>
     atWorst(
       facts,
-      // Every sample has a pause of a few milliseconds. Subtracting it from a fast sync would leave nothing.
-      (sample) =>
-        (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
-      (ms) => `No disk stayed slow; apart from pauses, the median sync of a sample took at most ${duration(ms)}.`,
+      typicalMs,
+      (ms) =>
+        `The median sync of a sample took at most ${duration(ms)}. The longest sync took ${duration(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
     ),
 };
 
@@ -99,7 +113,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
-      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['cpuStarved']),
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['memoryPressure', 'cpuStarved']),
       'diskFull',
       ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
     ],

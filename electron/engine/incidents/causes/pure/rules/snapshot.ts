@@ -2,9 +2,13 @@
 
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal } from '../cause.ts';
+import { ifExitsAreKnown } from '../endings.ts';
 import { eventsOf } from '../facts.ts';
 import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { duration, namesOf } from '../words.ts';
+
+/** A snapshot is recorded when it ends, so one that began this recently may still be running. */
+const RUNNING_MS = 15_000;
 
 export const snapshot: Cause = {
   title: 'Snapshot',
@@ -25,5 +29,6 @@ export const snapshot: Cause = {
         ),
       }),
     ),
-  against: () => 'No node finished a snapshot.',
+  against: (facts) =>
+    facts.nowUnixMs - facts.toUnixMs < RUNNING_MS ? null : ifExitsAreKnown(facts, 'No node finished a snapshot.'),
 };

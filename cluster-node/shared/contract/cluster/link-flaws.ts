@@ -1,0 +1,36 @@
+/** Why a connection between two nodes fails although the peer answers. */
+import * as z from 'zod';
+
+export const linkFlawSchema = z.enum([
+  // The node refused the peer's certificate, the identity that it claims, or its data.
+  'certificate',
+  'expired',
+  'notYetValid',
+  'identity',
+  'data',
+  // The peer refused the node: because its certificate is not valid yet by the peer's clock, for another problem with
+  // that certificate, or for any other reason.
+  'peerClockBehind',
+  'ownCertificate',
+  'refusedByPeer',
+  // The handshake got no answer, while small packets passed.
+  'largePackets',
+  // TLS found changed bytes.
+  'corrupted',
+]);
+export type LinkFlaw = z.infer<typeof linkFlawSchema>;
+/** A flaw that lasts is recorded this often. */
+export const LINK_FLAW_AGAIN_MS = 10_000;
+
+export const isRefusal = (flaw: LinkFlaw) => flaw !== 'largePackets' && flaw !== 'corrupted';
+export const isRefusalByPeer = (flaw: LinkFlaw) =>
+  flaw === 'refusedByPeer' || flaw === 'ownCertificate' || flaw === 'peerClockBehind';
+
+/** The node's last attempt to connect to this member was refused, by either end. */
+export const peerRefusalSchema = z.object({
+  memberSlot: z.number().int(),
+  flaw: linkFlawSchema.catch('refusedByPeer'),
+  /** The end that is refused accepts the certificate of the other end. */
+  isOneSided: z.boolean().optional(),
+});
+export type PeerRefusal = z.infer<typeof peerRefusalSchema>;

@@ -1,0 +1,65 @@
+/** Decides which node is at fault when nodes refuse each other's connections. Numbers are member slots. */
+import { isRefusalByPeer, type LinkFlaw, type PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { Evidence } from './evidence.ts';
+
+/** The most specific first. */
+const reasons = ['clock', 'data', 'identity', 'expired', 'certificate', 'unknown'] as const;
+export type RefusalReason = (typeof reasons)[number];
+
+const reasonOfFlaw: Readonly<Partial<Record<LinkFlaw, RefusalReason>>> = {
+  notYetValid: 'clock',
+  peerClockBehind: 'clock',
+  data: 'data',
+  identity: 'identity',
+  expired: 'expired',
+  certificate: 'certificate',
+  ownCertificate: 'certificate',
+};
+
+export interface RefusedLink {
+  readonly refuser: number;
+  readonly refused: number;
+  readonly reason: RefusalReason;
+}
+
+export function refusedLink(reporter: number, { memberSlot, flaw }: PeerRefusal): RefusedLink {
+  const [refuser, refused] = isRefusalByPeer(flaw) ? [memberSlot, reporter] : [reporter, memberSlot];
+  return { refuser, refused, reason: reasonOfFlaw[flaw] ?? 'unknown' };
+}
+
+export function refusedLinksIn({ nodes }: Pick<Evidence, 'nodes'>): RefusedLink[] {
+  return nodes.flatMap(({ memberSlot: reporter, report }) => {
+    if (report === null) return [];
+    const ofAlarms = report.alarms.flatMap(({ kind, memberSlot }): PeerRefusal[] =>
+      memberSlot && (kind === 'peerDisk' || kind === 'peerLog' || kind === 'peerRelease')
+        ? [{ memberSlot, flaw: 'data' }]
+        : [],
+    );
+    return [...(report.refusals ?? []), ...ofAlarms]
+      .filter(({ memberSlot }) => !report.hears.includes(memberSlot))
+      .map((refusal) => refusedLink(reporter, refusal));
+  });
+}
+
+export const involves = ({ refuser, refused }: RefusedLink, slot: number) => refuser === slot || refused === slot;
+
+/**
+ * A node that finds a certificate not valid yet has a clock that is behind. Otherwise the end that takes part in more
+ * refusals is at fault, or in a tie the end that is refused.
+ */
+export function nodesAtFault(links: readonly RefusedLink[]): Map<number, RefusalReason> {
+  const count = (slot: number) =>
+    new Set(links.filter((link) => involves(link, slot)).map(({ refuser, refused }) => `${refuser} ${refused}`)).size;
+  const atFault = new Map<number, RefusalReason>();
+  const judged = new Set<string>();
+  for (const { refuser, refused, reason } of links.toSorted(
+    (a, b) => reasons.indexOf(a.reason) - reasons.indexOf(b.reason),
+  )) {
+    // Both ends report a refusal, and one of them may know less about it.
+    if (judged.has(`${refuser} ${refused}`)) continue;
+    judged.add(`${refuser} ${refused}`);
+    const slot = reason === 'clock' || (reason !== 'data' && count(refuser) > count(refused)) ? refuser : refused;
+    if (!atFault.has(slot)) atFault.set(slot, reason);
+  }
+  return atFault;
+}

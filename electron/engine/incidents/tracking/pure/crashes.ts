@@ -1,0 +1,84 @@
+/** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
+import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { absencesOf } from '../../causes/pure/absences.ts';
+import { episodesOf, overlap, periodOf } from '../../causes/pure/periods.ts';
+import type { KeptSymptom } from './kept-symptom.ts';
+
+const SAME_SERIES_MS = 600_000;
+/** Two readings of a record may date a crash this differently. */
+const SAME_CRASH_MS = 250;
+const MAX_CRASHES = 200;
+/** A node that stays down also has a symptom of its own, so its crash is given this length until it is back. */
+const STILL_DOWN_MS = 1000;
+const MAINTENANCE_DOUBT_MS = 10_000;
+
+/** One symptom for each crash in the period, for `SymptomLog.merge`. */
+export function crashesIn(
+  { nodes, ...period }: Pick<Facts, 'nodes' | 'fromUnixMs' | 'toUnixMs'>,
+  cluster: { readonly clusterId: string; readonly name: string },
+): KeptSymptom[] {
+  return nodes.flatMap((node) =>
+    absencesOf(node)
+      .filter((absence) => isCrash(absence) && overlap(absence, period) && !wasInMaintenance(node, absence))
+      .map(({ fromUnixMs, toUnixMs, isOver, text }): KeptSymptom => {
+        const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
+        const words = { title: `${node.name} of ${cluster.name} crashed`, text: `${node.name} ${text}.` };
+        return {
+          incidentId: 0,
+          key: `nodeDown/${node.nodeId}/crash`,
+          ...incidentOf('nodeCrashing'),
+          condition: 'nodeCrashing',
+          clusterId: cluster.clusterId,
+          hostId: node.hostId,
+          ...words,
+          past: words,
+          crashes: [{ fromUnixMs, toUnixMs: endUnixMs }],
+          beganAtUnixMs: fromUnixMs,
+          seenAtUnixMs: endUnixMs,
+          endedAtUnixMs: endUnixMs,
+          isEndKnown: isOver,
+          foundIn: 'recordings',
+          isRead: false,
+          told: 'nothing',
+        };
+      }),
+  );
+}
+
+function wasInMaintenance({ samples, memberSlot }: NodeRecording, { fromUnixMs }: Period): boolean {
+  return samples.some(
+    ({ inMaintenance, atUnixMs }) =>
+      inMaintenance === memberSlot && atUnixMs <= fromUnixMs && fromUnixMs - atUnixMs <= MAINTENANCE_DOUBT_MS,
+  );
+}
+
+export function isSameSeries(a: KeptSymptom, b: KeptSymptom): boolean {
+  return (
+    a.key === b.key && Math.max(a.beganAtUnixMs - b.seenAtUnixMs, b.beganAtUnixMs - a.seenAtUnixMs) <= SAME_SERIES_MS
+  );
+}
+
+/** A crash that `known` has already is not counted again. */
+export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom {
+  const crashes = episodesOf([...(known.crashes ?? []), ...(found.crashes ?? [])], SAME_CRASH_MS)
+    .map(periodOf)
+    .slice(-MAX_CRASHES);
+  const { seenAtUnixMs, endedAtUnixMs, isEndKnown, text } = found.seenAtUnixMs > known.seenAtUnixMs ? found : known;
+  const count = `${crashes.length === MAX_CRASHES ? 'at least ' : ''}${crashes.length} times`;
+  return {
+    ...known,
+    text,
+    past:
+      crashes.length === 1
+        ? { title: known.title, text }
+        : { title: `${known.title} ${count}`, text: `The last time, ${text}` },
+    crashes,
+    beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),
+    seenAtUnixMs,
+    endedAtUnixMs,
+    isEndKnown,
+  };
+}
