@@ -179,7 +179,19 @@ export const explainQuestionSchema = z
   });
 export type ExplainQuestion = z.infer<typeof explainQuestionSchema>;
 
+/** The record of one incident. */
+export const postMortemSchema = z.object({
+  explanation: explanationSchema,
+  /** The series of the charts that its evidence refers to. */
+  history: z.object({ atUnixMs: z.array(z.number()), series: z.record(z.string(), z.array(z.number().nullable())) }),
+});
+export type PostMortem = z.infer<typeof postMortemSchema>;
+
 export const causeCalls = {
+  /** That of a closed incident is stored. null: the flight records cannot explain this incident. */
+  postMortem: call
+    .input(z.object({ incidentId: z.number().int(), timeZone: explainQuestionSchema.shape.timeZone }))
+    .output(postMortemSchema.nullable()),
   /** Reads the flight recorders of the cluster's nodes, running or not. A host that does not answer is named in `notKnown`. */
   explain: call.input(explainQuestionSchema).output(explanationSchema),
 };

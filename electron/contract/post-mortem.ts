@@ -1,5 +1,7 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation, Finding, Report } from './causes.ts';
+import type { Symptom } from './incidents.ts';
 
 /** Names, such as "node-1" and "ops@desk", keep their case. */
 export const capitalized = (text: string) => text.replace(/^[a-z](?=[a-z]*[ :])/, (letter) => letter.toUpperCase());
@@ -31,17 +33,32 @@ export function findingsIn({ causes }: Explanation): Record<'reasons' | 'consequ
   };
 }
 
-/** Names of clients, keys and programs must not become links, mentions or markup in a ticket. */
+/** How long an incident has lasted. Its row in a list and its post-mortem both show this. */
+export function durationInWords({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom, nowUnixMs: number): string {
+  const length = formatDuration(Math.max(1, Math.round(((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs) / 1000)) * 1000);
+  return endedAtUnixMs === null ? `open for ${length}` : `${isEndKnown ? '' : 'at least '}${length}`;
+}
+
+/** Mentions, addresses, domain names, references to issues and commits, and emoji codes. */
+const AUTOLINKED = /@|www\.|:\/\/|[\p{L}\d]\.\p{L}{2}|[#!]\d|GH-\d|[\da-f]{40}|:[a-z_+-][\w+-]*:/iu;
+
+/**
+ * Names of clients, keys and programs must not become links, mentions or markup in a ticket. Trackers look for those
+ * after they have removed backslashes, and only a code span stops them.
+ */
 function escaped(text: string): string {
-  return text
-    .replaceAll(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]+/gu, ' ')
-    .replaceAll(/[\\`*_[\]<>|~&#@$]|:(?=\/\/)/g, '\\$&');
+  return text.replaceAll(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]+/gu, ' ').replaceAll(/\S+/g, (word) => {
+    if (!AUTOLINKED.test(word)) return word.replaceAll(/[\\`*_[\]<>|~&#$]/g, '\\$&');
+    const longestRun = Math.max(0, ...(word.match(/`+/g) ?? []).map(({ length }) => length));
+    const [fence, padding] = ['`'.repeat(longestRun + 1), longestRun > 0 ? ' ' : ''];
+    return `${fence}${padding}${word}${padding}${fence}`;
+  });
 }
 
 /** `timeZone` must be that of the explanation's sentences. */
 export function markdownOf(
   explanation: Explanation,
-  { cluster, timeZone }: { cluster: string; timeZone: string },
+  { cluster, timeZone, incident }: { cluster: string; timeZone: string; incident?: Symptom | undefined },
 ): string[] {
   const { title, figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
@@ -61,10 +78,13 @@ export function markdownOf(
     'Also in this period': others.map(({ text }) => item(text)),
     'Not known': explanation.notKnown.map((text) => item(text)),
   };
+  const when = incident
+    ? `began ${time(incident.beganAtUnixMs)} (${timeZone}), duration: ${durationInWords(incident, explanation.toUnixMs)}`
+    : `${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)} (${timeZone})`;
   return [
     `# ${escaped(title)}`,
     '',
-    escaped(`Cluster ${cluster}, ${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)} (${timeZone}).`),
+    escaped(`Cluster ${cluster}, ${when}.`),
     ...(timeline.length === 0 || reasons.length === 0 ? ['', escaped(explanation.sentence)] : []),
     ...Object.entries(sections).flatMap(([name, lines]) =>
       lines.length === 0 ? [] : ['', `## ${name}`, '', ...lines],

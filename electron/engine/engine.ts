@@ -36,10 +36,12 @@ import { terminalHandlers } from './hosts/terminals/terminal-calls.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
 import { causeHandlers } from './incidents/causes/cause-calls.ts';
+import { gatherFacts } from './incidents/causes/causes.ts';
 import { CrashWatch } from './incidents/tracking/crash-watch.ts';
 import { incidentHandlers } from './incidents/tracking/incident-calls.ts';
 import { IncidentWatch } from './incidents/tracking/incident-watch.ts';
 import { KeptIncidents } from './incidents/tracking/kept-incidents.ts';
+import { PostMortems } from './incidents/tracking/post-mortems.ts';
 import { slotHandlers } from './monitoring/acceptors/slot-calls.ts';
 import { clientHandlers } from './monitoring/clients/client-calls.ts';
 import { healthHandlers } from './monitoring/health/health-calls.ts';
@@ -156,6 +158,11 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const drills = new Drills({ ...shared, faults });
   const watch = new IncidentWatch(judging);
   const crashes = new CrashWatch(judging);
+  const postMortems = new PostMortems({
+    ...judging,
+    gather: (period) => probes.settle().then(() => gatherFacts(judging, period)),
+    isReachable: (hostId) => agents.stateOf(hostId)?.kind === 'ready',
+  });
   const handlers = {
     ...control.handlers,
     console: consoleHandlers({
@@ -180,7 +187,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     health: healthHandlers({ health, hosts }),
     probes: probeHandlers({ ...shared, probes }),
     history: historyHandlers({ ...shared, historyPath, recordedFaults: (question) => ledger.recorded(question) }),
-    causes: causeHandlers(judging, () => probes.settle()),
+    causes: causeHandlers({ ...judging, postMortems }, () => probes.settle()),
     incidents: incidentHandlers({ ...judging, watch, gaps }),
     bundles: bundleHandlers({ ...judging, watch, gaps }),
     clients: clientHandlers(shared),
@@ -206,7 +213,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       watch.stop();
       crashes.stop();
       prompts.close();
-      await Promise.all([drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
+      await Promise.all([postMortems.close(), drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
       // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
       faults.commands.close();

@@ -33,7 +33,7 @@ export const MemberCharts = memo(function MemberCharts(props: {
 }) {
   const { clusterId, name, identity, only = 'all' } = props;
   const isOverview = only === 'overview';
-  const hasAllLanes = only === 'service' || only === 'all';
+  const hasAllLanes = only === 'service' || only === 'lanes' || only === 'all';
   const members = useMemo(() => JSON.parse(identity) as readonly ChartedMember[], [identity]);
   const groups = useMemo(
     () => Object.entries<ChartSpec[]>(chartGroups(clusterId, members)[only]),

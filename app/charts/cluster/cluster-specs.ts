@@ -83,6 +83,7 @@ export function chartGroups(clusterId: string, members: readonly ChartedMember[]
   return {
     overview: { '': [progress, of('fsyncP99Ms'), of('cpuRatio')] },
     service: { '': service },
+    lanes: {},
     clients: {
       '': service,
       Traffic: (['clientReceiveBytesPerSecond', 'clientSendBytesPerSecond', 'connections', 'watchers'] as const).map(

@@ -49,7 +49,7 @@ export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
     );
   if (!hasCause(incident))
     return formatRoute({ screen: 'cluster', clusterId, tab: incident.kind === 'backup' ? 'backups' : 'access' });
-  return formatRoute({ screen: 'incidents', clusterId }) + choice;
+  return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;
 }
 
 /** "for 3 min", "ended after 12 s". */

@@ -12,7 +12,7 @@ import { Fold } from '../../ui/fold.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { addressOfPeriod, useSelection } from './address.ts';
+import { addressOfPeriod, useExplainedPeriod, useSelection } from './address.ts';
 import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
 import { IncidentTable } from './incident-table.tsx';
 import { Listings } from './listings.tsx';
@@ -41,7 +41,8 @@ export default function BundleScreen() {
 }
 
 function Opened({ bundle }: { bundle: Bundle }) {
-  const { choice } = useSelection();
+  const { choice, incidentId } = useSelection();
+  const explained = useExplainedPeriod();
   const isHere = useRoute().screen === 'bundle' || location.hash === '';
   useEffect(() => {
     if (isHere && choice.kind !== 'fixed')
@@ -50,13 +51,20 @@ function Opened({ bundle }: { bundle: Bundle }) {
   const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
   const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
   if (choice.kind !== 'fixed') return null;
-  const nearest = explanationIn(bundle, choice);
+  const nearest = explanationIn(bundle, explained ?? choice);
   return (
     <>
       <About bundle={bundle} />
       {bundle.incidents.length > 0 && <IncidentTable incidents={bundle.incidents} bundle={bundle} />}
       {nearest && (
-        <PostMortem explanation={nearest} failure={null} cluster={bundle.outline.name} timeZone="UTC" isOfBundle />
+        <PostMortem
+          explanation={nearest}
+          failure={null}
+          incident={bundle.incidents.find((one) => one.incidentId === incidentId)}
+          cluster={bundle.outline.name}
+          timeZone="UTC"
+          isOfBundle
+        />
       )}
       <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />
       <Listings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />

@@ -14,8 +14,6 @@ import { RunbookLinks } from '../../ui/runbook-link.tsx';
 import { plural } from '../../words/format.ts';
 import { useSelection } from './address.ts';
 
-/** Only this many causes show their next step at first, so that the charts that prove them stay in sight. */
-const MAIN_CAUSES = 2;
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
 export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
@@ -28,10 +26,17 @@ export function CauseCard({ explanation, isOfBundle }: { explanation: Explanatio
 
 function Explained({ explanation, clusterId }: { explanation: Explanation; clusterId: string | null }) {
   const { sentence, causes, ruledOut, notKnown, report } = explanation;
-  const { reasons, todo } = findingsIn(explanation);
+  const { reasons } = findingsIn(explanation);
   const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
+  // Each next step appears once: that of the main cause at the top, the others with their evidence.
+  const advised = causes
+    .filter(({ isConsequence }) => !isConsequence)
+    .filter(
+      (one, at, all) =>
+        one.nextStep !== main?.nextStep && all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at,
+    );
   return (
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
       <p data-testid="cause-sentence">
@@ -39,12 +44,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
         {alike.length > 0 && main?.nodeIds.length === 1 && ` Likewise on ${plural(alike.length, 'more node')}.`}
         {more > 0 && ` The evidence has ${plural(more, 'further cause')}.`}
       </p>
-      {todo
-        .filter(isMain)
-        .slice(0, MAIN_CAUSES)
-        .map((cause) => (
-          <NextStep key={cause.text} finding={cause} clusterId={clusterId} />
-        ))}
+      {main && <NextStep finding={main} clusterId={clusterId} />}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
       <div className="flex flex-wrap gap-x-3 *:has-aria-expanded:basis-full">
         {reasons.length > 0 && notKnown.length > 0 && (
@@ -62,7 +62,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
                     (cause.isConsequence ? ' (the fault did this)' : ' (in the period, but not the reason)')}
                 </p>
                 <EvidenceLinks evidence={cause.evidence} />
-                {!cause.isConsequence && <NextStep finding={cause} clusterId={clusterId} />}
+                {advised.includes(cause) && <NextStep finding={cause} clusterId={clusterId} />}
               </div>
             ))}
           </Fold>

@@ -1,14 +1,12 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
-import { durationQualifier, hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
-import type { Period } from '../../../electron/contract/period.ts';
-import { reportIn } from '../../../electron/contract/post-mortem.ts';
+import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
+import { durationInWords, reportIn } from '../../../electron/contract/post-mortem.ts';
 import { distanceMs, explanationIn } from '../../live/bundle.ts';
 import { addressOf } from '../../live/incidents/incidents.ts';
 import { calls } from '../../state/calls.ts';
-import { engineNow, useAtNow } from '../../state/clock.ts';
+import { useAtNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
@@ -25,8 +23,8 @@ const columns = [
   ['cause', 'w-[22%]'],
 ] as const;
 
-/** Each row reads the nodes' records, so its answer is kept. That of an open incident is renewed sooner. */
-const KEPT_MS = { ended: 10 * 60_000, open: 30_000 };
+/** The post-mortem of an open incident changes, and so does one whose missing record arrives. */
+const REFRESH_MS = 30_000;
 
 /** Periods whose ends differ by less than this are those of one incident. */
 const SAME_MS = 10_000;
@@ -57,21 +55,15 @@ export function IncidentTable(props: TableProps) {
 
 function Row(props: TableProps & { incident: Incident }) {
   const { incident, incidents, bundle } = props;
-  const { level, title } = incident;
+  const { incidentId, beganAtUnixMs, endedAtUnixMs, level, title } = incident;
   const { ref, isNear } = useIsNear<HTMLTableRowElement>();
-  const { effect, cause, felt } = useSummary(props, isNear);
-  // An incident opens a moment after its first sign. The nodes' records know the exact times.
-  const isExact =
-    felt && distanceMs(felt, { fromUnixMs: incident.beganAtUnixMs, toUnixMs: incident.endedAtUnixMs ?? 0 }) < SAME_MS;
-  const [beganAtUnixMs, endedAtUnixMs] = isExact
-    ? [felt.fromUnixMs, felt.toUnixMs]
-    : [incident.beganAtUnixMs, incident.endedAtUnixMs];
+  const { effect, cause } = useSummary(props, isNear);
   const href = useAtNow((now) =>
-    bundle === null ? addressOf(incident, now) : addressOfPeriod(periodAround(incident, bundle.toUnixMs, incidents)),
+    bundle === null
+      ? addressOf(incident, now)
+      : addressOfPeriod(periodAround(incident, bundle.toUnixMs, incidents), incidentId),
   );
-  const length = useAtNow((now) =>
-    formatDuration(Math.max(1000, roughly((endedAtUnixMs ?? bundle?.madeAtUnixMs ?? now) - beganAtUnixMs))),
-  );
+  const length = useAtNow((now) => durationInWords(incident, bundle?.madeAtUnixMs ?? now));
   const isOpen = endedAtUnixMs === null;
   return (
     <tr
@@ -85,9 +77,7 @@ function Row(props: TableProps & { incident: Incident }) {
         <HealthIcon level={level} />
         {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)}
       </td>
-      <td className={cn(isOpen && 'font-semibold')}>
-        {isOpen ? `open for ${length}` : `${durationQualifier(incident)}${length}`}
-      </td>
+      <td className={cn(isOpen && 'font-semibold')}>{length}</td>
       <th scope="row" className="font-medium [overflow-wrap:anywhere]">
         <a href={href} className="text-accent after:absolute after:inset-0">
           {title}
@@ -102,8 +92,6 @@ function Row(props: TableProps & { incident: Incident }) {
 interface Summary {
   readonly effect: string;
   readonly cause: string;
-  /** When clients felt it. */
-  readonly felt?: Period | null;
 }
 
 function ownExplanation(bundle: Bundle, incident: Incident) {
@@ -113,33 +101,20 @@ function ownExplanation(bundle: Bundle, incident: Incident) {
   return nearest && distanceMs(nearest, period) < SAME_MS ? nearest : null;
 }
 
-/** Hosts that are in trouble get one such question at a time. */
-let lastQuestion: Promise<unknown> = Promise.resolve();
-
-function useSummary({ incident, incidents, bundle }: TableProps & { incident: Incident }, isInSight: boolean): Summary {
+function useSummary({ incident, bundle }: TableProps & { incident: Incident }, isInSight: boolean): Summary {
   const { incidentId, clusterId, endedAtUnixMs } = incident;
   const isRecorded = clusterId !== null && hasCause(incident);
-  const keptMs = KEPT_MS[endedAtUnixMs === null ? 'open' : 'ended'];
   const { data, error } = useQuery({
     queryKey: ['incident', incidentId, endedAtUnixMs],
     queryFn:
       isRecorded && bundle === null && isInSight
-        ? ({ signal }) => {
-            const answer = lastQuestion.then(() => {
-              signal.throwIfAborted();
-              return calls.causes.explain.call({ clusterId, ...periodAround(incident, engineNow(), incidents) });
-            });
-            lastQuestion = answer.catch(() => {});
-            return answer;
-          }
+        ? async () => (await calls.causes.postMortem.call({ incidentId }))?.explanation ?? null
         : skipToken,
-    gcTime: keptMs,
-    staleTime: ({ state }) => (state.data?.verdict === 'unknown' ? 0 : keptMs),
-    refetchInterval: endedAtUnixMs === null && keptMs,
+    refetchInterval: ({ state }) => (endedAtUnixMs === null || state.data?.verdict === 'unknown') && REFRESH_MS,
   });
   if (!isRecorded) return { effect: '–', cause: incident.text };
   const explanation = bundle ? ownExplanation(bundle, incident) : data;
-  if (explanation === null) return { effect: '–', cause: 'Not explained in this bundle' };
-  if (explanation) return { ...reportIn(explanation), felt: explanation.effect };
+  if (explanation === null) return { effect: '–', cause: bundle ? 'Not explained in this bundle' : incident.text };
+  if (explanation) return reportIn(explanation);
   return error ? { effect: 'Not known', cause: failureOf(error).message } : { effect: 'Reading…', cause: 'Reading…' };
 }

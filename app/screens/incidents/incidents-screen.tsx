@@ -2,7 +2,8 @@
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
 import { ChevronLeft, History } from 'lucide-react';
 import { useEffect } from 'react';
-import { type ClusterPeriod, concerns } from '../../../electron/contract/incidents.ts';
+import { type ClusterPeriod, concerns, type Incident } from '../../../electron/contract/incidents.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { fleet, useCluster } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
@@ -19,7 +20,7 @@ import { Button } from '../../ui/button.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
-import { useSelection } from './address.ts';
+import { useExplainedPeriod, useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillButton } from './drill-button.tsx';
 import { IncidentTable } from './incident-table.tsx';
@@ -36,6 +37,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   const clusters = JSON.parse(names) as { value: string; label: string }[];
   const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
   const period = useFixedPeriod(cluster?.value ?? null);
+  const explained = useExplainedPeriod();
   const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const heading = cluster ? `Incidents of ${cluster.label}` : 'Incidents';
   return (
@@ -64,7 +66,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy the address of this view" text={location.href} />}
           {period && <ChangesButton period={period} />}
-          {period && <DrillButton period={period} timeZone={zone} />}
+          {period && <DrillButton period={{ ...period, ...explained }} timeZone={zone} />}
           {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}
           {!period && <OpenBundleButton />}
           {period && cluster && <ExportButton period={period} name={cluster.label} />}
@@ -126,12 +128,29 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
     : null;
 }
 
+/** An address from another console may have the number of a different incident. */
+const isWithin = ({ beganAtUnixMs, endedAtUnixMs }: Incident, { fromUnixMs, toUnixMs }: Period) =>
+  beganAtUnixMs <= toUnixMs && (endedAtUnixMs ?? toUnixMs) >= fromUnixMs;
+
 function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; zone: string }) {
-  const { listing } = useSelection();
-  const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
-  const cause = useQuery(
-    calls.causes.explain.queryOptions({ input: asked === skipToken ? asked : { ...asked, timeZone: zone } }),
+  const { listing, incidentId, explained } = useSelection();
+  const incident = useStore(incidents).find(
+    (one) => one.incidentId === incidentId && one.clusterId === period.clusterId && isWithin(one, explained ?? period),
   );
+  const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
+  const question = { ...period, ...explained, timeZone: zone };
+  const cause = useQuery({
+    queryKey: ['postMortem', question, incident?.incidentId, incident?.beganAtUnixMs, incident?.endedAtUnixMs],
+    queryFn:
+      asked === skipToken
+        ? asked
+        : async () =>
+            (incident && (await calls.causes.postMortem.call({ incidentId: incident.incidentId, timeZone: zone }))) ?? {
+              explanation: await calls.causes.explain.call(question),
+              history: undefined,
+            },
+  });
+  const { explanation = null, history } = cause.data ?? {};
   const {
     data: happenings = null,
     error,
@@ -141,7 +160,8 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
   return (
     <>
       <PostMortem
-        explanation={cause.data ?? null}
+        explanation={explanation}
+        incident={incident}
         failure={cause.error && failureOf(cause.error)}
         cluster={name}
         timeZone={zone}
@@ -149,7 +169,7 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
       <FailureNote failure={error} />
       {happenings !== null && (
         <>
-          <PeriodCharts happenings={happenings} explanation={cause.data ?? null} bundle={null} />
+          <PeriodCharts happenings={happenings} explanation={explanation} history={history} bundle={null} />
           <Listings
             happenings={happenings}
             period={period}

@@ -1,27 +1,30 @@
-/** The charts of the cluster or of one of its hosts, with scrubber, incidents, events and evidence on the same axis. */
-import { useMemo } from 'react';
+/** The charts of the evidence, with scrubber, incidents and events on the same axis. Other charts are shown on request. */
+import { useContext, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
-import type { Explanation } from '../../../electron/contract/causes.ts';
+import type { Explanation, PostMortem } from '../../../electron/contract/causes.ts';
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
 import { reportIn } from '../../../electron/contract/post-mortem.ts';
-import { type Inquiry, InquiryContext } from '../../charts/chart-context.ts';
-import { seriesOf } from '../../charts/chart-line.ts';
+import { type Inquiry, InquiryContext, RecordingContext } from '../../charts/chart-context.ts';
+import { type ChartSpec, seriesOf } from '../../charts/chart-line.ts';
 import { MemberCharts } from '../../charts/cluster/cluster-charts.tsx';
 import { chartsOfSeries } from '../../charts/cluster/cluster-specs.ts';
 import { type Charted, ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
+import { distanceMs } from '../../live/bundle.ts';
+import { figureAt, type Row, rowsOf } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
 import { Segmented } from '../../ui/segmented.tsx';
-import { comparisons, holdMoment, useSelection } from './address.ts';
+import { addressOfPeriod, comparisons, holdMoment, useSelection } from './address.ts';
 import { Lanes, Scrubber } from './lanes.tsx';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
   happenings: Happenings;
   explanation: Explanation | null;
+  history?: PostMortem['history'] | undefined;
   bundle: Bundle | null;
 }) {
-  const { happenings, explanation, bundle } = props;
+  const { happenings, explanation, history, bundle } = props;
   const { outline } = happenings;
   const { clusterId, name, members } = outline;
   const { comparison, hostId, series: chosen } = useSelection();
@@ -34,7 +37,7 @@ export function PeriodCharts(props: {
       earlierByMs: bundle === null ? comparison.earlierByMs : 0,
       proof: proof.length > 0 && (
         <div className="mb-1.5 border-b border-line" data-testid="evidence-chart">
-          <ChartGrid specs={proof} />
+          <EvidenceCharts specs={proof} history={history} />
         </div>
       ),
       lanes: (
@@ -47,18 +50,46 @@ export function PeriodCharts(props: {
       series: [...seriesOf(proof), ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`)],
       onPick: holdMoment,
     }),
-    [bundle, comparison, outline, happenings, proof],
+    [bundle, comparison, outline, happenings, proof, history],
   );
   return (
     <div id="period-charts">
       <InquiryContext value={inquiry}>
         {host === undefined ? (
-          <MemberCharts clusterId={clusterId} name={name} identity={JSON.stringify(members)} />
+          <MemberCharts
+            clusterId={clusterId}
+            name={name}
+            identity={JSON.stringify(members)}
+            only={hostId === clusterId ? 'all' : 'lanes'}
+          />
         ) : (
           <ChartsOfHost clusterId={clusterId} name={host.hostName} charted={JSON.stringify(chartedOf(host, outline))} />
         )}
       </InquiryContext>
     </div>
+  );
+}
+
+/** Draws the series that were stored with the post-mortem, once the history has less detail than they do. */
+function EvidenceCharts({
+  specs,
+  history,
+}: {
+  specs: readonly ChartSpec[];
+  history: PostMortem['history'] | undefined;
+}) {
+  const shown = useContext(RecordingContext);
+  const recording = useMemo(() => {
+    if (shown === null || history === undefined) return shown;
+    const rows = rowsOf(history).filter(({ t }) => t >= shown.fromUnixMs && t <= shown.toUnixMs);
+    const values = (among: readonly Row[]) =>
+      seriesOf(specs).flatMap((key) => among.filter((row) => figureAt(row, key) !== null)).length;
+    return values(rows) > values(shown.rows) ? { ...shown, rows } : shown;
+  }, [shown, history, specs]);
+  return (
+    <RecordingContext value={recording}>
+      <ChartGrid specs={specs} />
+    </RecordingContext>
   );
 }
 
@@ -68,16 +99,20 @@ function chartedOf({ hostId, mountPoints }: Outline['members'][number], { member
 
 /** Whose charts are shown, and the period that they are compared with. */
 function Choices({ outline: { clusterId, name, members }, bundle }: { outline: Outline; bundle: Bundle | null }) {
-  const { comparison, hostId } = useSelection();
+  const { comparison, hostId, choice, explained } = useSelection();
   const linkTo = useLinkAtTime();
   const host = members.find((member) => member.hostId === hostId);
-  const subjects = new Map([['', name], ...members.map((member) => [member.hostId, member.hostName] as const)]);
+  const subjects = new Map([
+    ['', 'Evidence only'],
+    [clusterId, name],
+    ...members.map((member) => [member.hostId, member.hostName] as const),
+  ]);
   const own = host ? ({ screen: 'host', hostId: host.hostId } as const) : ({ screen: 'cluster', clusterId } as const);
   return (
     <div className="flex px-3.5 py-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim *:flex-wrap">
       <Segmented
         label="Charts of"
-        value={host?.hostId ?? ''}
+        value={hostId ?? ''}
         options={Array.from(subjects, ([value, label]) => ({ value, label }))}
         onChange={(value) => goToQuery({ host: value || null })}
       />
@@ -86,6 +121,11 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
           <a className="text-accent underline" href={linkTo({ ...own, tab: 'overview' })}>
             Go to {host?.hostName ?? name}
           </a>
+          {choice.kind === 'fixed' && explained !== null && distanceMs(choice, explained) > 0 && (
+            <a className="text-accent underline" href={addressOfPeriod(choice)}>
+              Explain the shown period
+            </a>
+          )}
           <span className="ml-auto">Compare, in dashed lines, with</span>
           <Segmented
             label="Compare with"

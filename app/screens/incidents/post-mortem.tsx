@@ -1,7 +1,9 @@
 /** What happened in a period: title, effect in figures, timeline, cause and what to do. */
 import type { Explanation, Report } from '../../../electron/contract/causes.ts';
+import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { durationInWords, markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { useAtNow } from '../../state/clock.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -18,9 +20,13 @@ export function PostMortem(props: {
   failure: Failure | null;
   cluster: string;
   timeZone: string;
+  incident?: Incident | undefined;
   isOfBundle?: boolean;
 }) {
-  const { explanation, failure, isOfBundle = false } = props;
+  const { explanation, failure, incident, isOfBundle = false } = props;
+  const duration = useAtNow(
+    (now) => incident && durationInWords(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
+  );
   if (failure !== null) return <FailureNote failure={failure} />;
   if (explanation === null) return <Busy className="surface h-80 justify-center">Reading the nodes' records…</Busy>;
   const { title, figures, timeline } = reportIn(explanation);
@@ -32,8 +38,16 @@ export function PostMortem(props: {
         </h2>
         <CopyButton label="Copy as Markdown" text={`${markdownOf(explanation, props).join('\n')}\n`} showsLabel />
       </div>
-      {figures.length > 0 && (
+      {(incident !== undefined || figures.length > 0) && (
         <KeyFigureRow label="Effect" isCurrent>
+          {incident && (
+            <KeyFigure
+              term="Duration"
+              note={`from ${formatDay(incident.beganAtUnixMs)} ${formatClock(incident.beganAtUnixMs)}`}
+            >
+              {duration}
+            </KeyFigure>
+          )}
           {figures.map(({ label, value, note }) => (
             <KeyFigure key={label} term={label} note={note}>
               {value}

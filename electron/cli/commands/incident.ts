@@ -1,6 +1,5 @@
 /** What went wrong, and why. */
-import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { Explanation, Finding } from '../../contract/causes.ts';
+import type { Explanation } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import {
   concerns,
@@ -11,7 +10,7 @@ import {
   periodAround,
   type Symptom,
 } from '../../contract/incidents.ts';
-import { findingsIn, markdownOf, reportIn } from '../../contract/post-mortem.ts';
+import { durationInWords, markdownOf } from '../../contract/post-mortem.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { formatTime, readTime } from '../../contract/times.ts';
@@ -21,20 +20,25 @@ import { command, group } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
-import { indented, type Lines, paragraphs } from '../lines.ts';
+import { paragraphs } from '../lines.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { accepted, clusterOption, milliseconds, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { table } from '../table.ts';
+import { detailsOf, section, summaryOf } from './incident-text.ts';
 
-const markdownOption = { '--markdown': 'as text for a ticket' } as const;
-type Form = GlobalOptions & { readonly markdown?: boolean | undefined };
+const formOptions = {
+  '--details': 'with all evidence, other findings and the causes that were ruled out',
+  '--markdown': 'as text for a ticket',
+} as const;
+type Form = GlobalOptions & { readonly markdown?: boolean | undefined; readonly details?: boolean | undefined };
 
 function refuseTwoForms({ markdown, json }: Form): void {
   if (markdown && json) throw new UsageError('give either --markdown or --json');
 }
 
-const asMarkdown = (explanation: Explanation, cluster: string) =>
-  markdownOf(explanation, { cluster, timeZone: timeZone() });
+const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incident) =>
+  markdownOf(explanation, { cluster, timeZone: timeZone(), incident });
+const describe = (explanation: Explanation, { details }: Form) => (details ? detailsOf : summaryOf)(explanation);
 
 export const incidentCommands = [
   group('incident', 'list incidents, explain them, and share them as bundles'),
@@ -67,19 +71,21 @@ export const incidentCommands = [
   }),
   command('incident show <id>', {
     about: 'show its symptoms, cause, events, actions and notes',
-    options: markdownOption,
+    options: formOptions,
     prepare: refuseTwoForms,
     run: (given, client) => show(client, given.id, given),
   }),
   command('incident explain', {
     about: 'explain what happened in a period, where and why',
-    options: { ...clusterOption, ...periodOptions('15m'), ...markdownOption },
+    options: { ...clusterOption, ...periodOptions('15m'), ...formOptions },
     prepare: refuseTwoForms,
     async run(given, client) {
       const period = periodOf(given);
       const { clusterId, name } = await observedCluster(client, given.cluster);
       const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
-      printResult(given, explanation, () => (given.markdown ? asMarkdown(explanation, name) : describe(explanation)));
+      printResult(given, explanation, () =>
+        given.markdown ? asMarkdown(explanation, name) : describe(explanation, given),
+      );
     },
   }),
   command('incident note <text>', {
@@ -152,11 +158,11 @@ export async function findIncident(client: EngineClient, id: string) {
 async function show(client: EngineClient, id: string, options: Form): Promise<void> {
   const { incident, cluster, period } = await findIncident(client, id);
   const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
-  const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
+  const explanation =
+    (await client.causes.postMortem({ incidentId: incident.incidentId, timeZone: timeZone() }))?.explanation ?? null;
   if (options.markdown) {
-    if (!explanation || !cluster)
-      throw new UsageError(`the nodes' records say nothing about incident ${id}. Leave out --markdown`);
-    return printResult(options, {}, () => asMarkdown(explanation, cluster.name));
+    if (!explanation) throw new UsageError(`the nodes' records say nothing about incident ${id}. Leave out --markdown`);
+    return printResult(options, {}, () => asMarkdown(explanation, cluster?.name ?? explanation.clusterId, incident));
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   printResult(options, { incident, explanation, events, actions, notes }, () =>
@@ -165,8 +171,10 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
       incident.text,
       ...(isToRenew ? hintsFor({ remedies: [wayToRenew(cluster.name, cluster.keys)] }) : []),
       ...section('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
-      ...(cluster === undefined ? ['Its cluster is no longer in the fleet, so there are no recordings.'] : []),
-      ...(explanation === null ? [] : [describe(explanation)]),
+      ...(cluster === undefined && explanation === null
+        ? ['Its cluster is no longer in the fleet, so there are no recordings.']
+        : []),
+      ...(explanation === null ? [] : [describe(explanation, options)]),
       ...section('Events', chronicle({ events, actions, notes })),
     ]),
   );
@@ -182,9 +190,7 @@ const incidentColumns: Columns<Incident> = {
 };
 
 function lasted(symptom: Symptom): string {
-  const { beganAtUnixMs, endedAtUnixMs } = symptom;
-  if (endedAtUnixMs === null) return 'open';
-  return `${durationQualifier(symptom)}${formatDuration(endedAtUnixMs - beganAtUnixMs)}`;
+  return symptom.endedAtUnixMs === null ? 'open' : durationInWords(symptom, symptom.endedAtUnixMs);
 }
 
 function symptomLines(symptom: Symptom): string[] {
@@ -201,45 +207,4 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
   ]
     .sort(([a], [b]) => a - b)
     .map(([atUnixMs, text]) => `${formatTime(atUnixMs)}  ${text}`);
-}
-
-function describe(explanation: Explanation): Lines {
-  const { sentence, ruledOut, notKnown, remedies } = explanation;
-  const { title, figures, timeline } = reportIn(explanation);
-  const { reasons, consequences, others, todo } = findingsIn(explanation);
-  return paragraphs([
-    timeline.length === 0 || explanation.verdict === 'quiet' ? sentence : title,
-    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
-    ...section(
-      'Effect',
-      figures.map(({ label, value, note }) => `${label}: ${value}${note && ` (${note})`}`),
-    ),
-    ...section(
-      'Timeline',
-      timeline.map(({ atUnixMs, text }) => `${formatTime(atUnixMs)}  ${text}`),
-    ),
-    ...section('Causes', reasons.flatMap(causeLines)),
-    ...section('What the fault did', consequences.flatMap(causeLines)),
-    ...section('What to do', todo.flatMap(todoLines)),
-    ...section(
-      'Also in this period',
-      others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
-    ),
-    ...section(
-      'Ruled out',
-      ruledOut.map(({ title, text }) => `${title}: ${text}`),
-    ),
-  ]);
-}
-
-function causeLines({ title, text, evidence }: Finding): string[] {
-  return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
-}
-
-function todoLines({ nextStep, remedies }: Finding): string[] {
-  return nextStep === undefined ? [] : [nextStep, ...hintsFor({ remedies })];
-}
-
-function section(title: string, lines: readonly string[]): Lines[] {
-  return lines.length === 0 ? [] : [[title, lines.map((line) => `  ${line}`)]];
 }

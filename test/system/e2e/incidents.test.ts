@@ -65,6 +65,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const chart = page.getByRole('figure', { name: /^Host CPU/ }).last();
     // The cause moves the charts when it arrives.
     await page.getByTestId('cause-sentence').waitFor(PATIENCE);
+    await page.getByLabel('Charts of').getByRole('button', { name: cluster.name, exact: true }).click();
     const lines = chart.locator('path.recharts-curve');
     await expect.poll(() => chart.scrollIntoViewIfNeeded().then(() => lines.count()), PATIENCE).toBe(3);
     return Promise.all((await lines.all()).map(async (line) => (await line.getAttribute('d')) ?? ''));
@@ -141,7 +142,18 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const link = (name: string | RegExp) => page.getByRole('link', { name, exact: true });
     const setting = (name: string) => new URLSearchParams(page.url().split('?')[1]).get(name);
     await link('Incidents').click();
-    await screen.at('incident-list').getByRole('link', { name: outage.title }).last().click();
+    const row = screen.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
+    await row.waitFor();
+    const [began = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
+    await row.getByRole('link').click();
+    const effect = page.getByLabel('Effect', { exact: true });
+    await screen.shown(effect, new RegExp(`Duration\\s*${duration}\\s*from ${began.trim()}`, 'i'));
+    const title = await screen.at('incident-title').innerText();
+    await screen.button('Zoom in').click();
+    await link('Explain the shown period').waitFor();
+    expect(await screen.at('incident-title').innerText()).toBe(title);
+    expect(await effect.innerText()).toContain(began.trim());
+    expect(await page.getByRole('figure').count()).toBeLessThanOrEqual(3);
     // The chart that proves the cause needs no click.
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
     const named = async () => {

@@ -80,7 +80,7 @@ test('a refusal has its kind', async () => {
     refusing: await flawAt(await peerWith(keysOf(), { kind: 'refused', reason: 'any' })),
   }).toEqual({
     foreign: 'certificate',
-    early: 'expired',
+    early: 'notYetValid',
     otherNode: 'identity',
     otherCluster: 'identity',
     otherDisk: 'data',

@@ -1,13 +1,18 @@
 import { implement } from '@orpc/server';
-import { causeCalls } from '../../../contract/causes.ts';
+import { causeCalls, type PostMortem } from '../../../contract/causes.ts';
 import { type CausesParts, gatherFacts } from './causes.ts';
 import { explain } from './pure/explain.ts';
 
 const os = implement(causeCalls);
 
+interface CauseCallParts extends CausesParts {
+  readonly postMortems: { get(incidentId: number, timeZone?: string): Promise<PostMortem | null> };
+}
+
 /** `settled` resolves when the console's probes have a result. */
-export function causeHandlers(parts: CausesParts, settled: () => Promise<void>) {
+export function causeHandlers(parts: CauseCallParts, settled: () => Promise<void>) {
   return os.router({
+    postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
       await settled();
       return explain(await gatherFacts(parts, input), input.timeZone);

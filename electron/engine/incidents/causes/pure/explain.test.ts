@@ -209,7 +209,7 @@ test('a node without a record is not known, and a time without any rules nothing
   });
   expect(explain({ ...facts, fromUnixMs: at(-900), toUnixMs: at(-800) })).toMatchObject({
     verdict: 'unknown',
-    ruledOut: [{ cause: 'failover' }],
+    ruledOut: [],
   });
 });
 

@@ -19,8 +19,14 @@ import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
 
-/** `timeZone` is for the times in sentences; default: that of this process. */
-export function explain(given: Facts, timeZone?: string): Explanation {
+/** An incident and its effect are measured differently, so their ends can differ by this much. */
+const SAME_TIME_MS = 4000;
+
+/**
+ * `timeZone` is for the times in sentences; default: that of this process. `incident`: the times of the closed incident
+ * that is explained, which the explanation then repeats.
+ */
+export function explain(given: Facts, timeZone?: string, incident?: Period): Explanation {
   const facts = indexFacts(given, timeZone);
   const asked = { clusterId: facts.clusterId, ...periodOf(facts) };
   const empty = whyEmpty(facts);
@@ -56,17 +62,19 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
+  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...incident } : effect;
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
-    sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect, reasons, beside, isOpen })}`,
+    sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect: shown, reasons, beside, isOpen })}`,
     report: reportOf(facts, {
-      effect,
+      effect: shown,
+      incident,
       reasons: effect === null ? [...reasons, ...beside] : reasons,
       consequences,
       isOpen,
     }),
-    effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
+    effect: shown && { ...periodOf(shown), link: shown.link, text: `${effectInWords(facts, shown)}.` },
     causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => ({
       ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
       ...(consequences.includes(one) && { isConsequence: true }),
@@ -84,6 +92,10 @@ export function explain(given: Facts, timeZone?: string): Explanation {
     ],
   };
 }
+
+const isSameTime = (a: Period, b: Period) =>
+  Math.max(Math.abs(a.fromUnixMs - b.fromUnixMs), Math.abs(a.toUnixMs - b.toUnixMs)) <=
+  Math.min(SAME_TIME_MS, lengthOf(b) / 2);
 
 /** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
 function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: Named) => boolean) {

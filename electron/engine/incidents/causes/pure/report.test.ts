@@ -173,7 +173,19 @@ it('names every cause in at most six words', () => {
 it("keeps a user's words as text in a ticket", () => {
   inject({ title: '![x](http://a)\n# <b>' });
   const text = markdownOf(explain(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
-  expect(text).toContain(String.raw`!\[x\](http\://a) \# \<b\>`);
+  expect(text).toContain(String.raw` \# \<b\>`);
+  expect(text).toMatch(/ `"?!\[x\]\(http:\/\/a\)` /);
+});
+
+it.each([
+  ['www.example.org', '`www.example.org`'],
+  ['ask @ann about #12', 'ask `@ann` about `#12`'],
+  ['example.org/x', '`example.org/x`'],
+  ['` `@ann``', '\\` ``` `@ann`` ```'],
+])('keeps %s from becoming a link or a mention', (text, written) => {
+  expect(markdownOf({ ...explain(facts), notKnown: [text] }, { cluster: 'orders', timeZone: 'UTC' })).toContain(
+    `- ${written}`,
+  );
 });
 
 function deleteKeys(keys: number, revision: number): void {

@@ -14,7 +14,7 @@ import { type Named, nodeSeries } from './cause.ts';
 import { trafficIn } from './culprits.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
 import { commitMs, type Effect, usualCommitMs } from './effect.ts';
-import type { IndexedFacts, Sample } from './facts.ts';
+import { type IndexedFacts, isCoarse, type Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { spareHandshakes } from './refusals.ts';
 import { NEAR_MS } from './sentence.ts';
@@ -32,6 +32,7 @@ const LANES = new Set(['believedLeader', 'clientService']);
 interface Findings extends Omit<Course, 'period'> {
   /** The records do not tell. */
   readonly isOpen: boolean;
+  readonly incident?: Period | undefined;
 }
 
 export function reportOf(facts: IndexedFacts, findings: Findings): Report {
@@ -46,12 +47,14 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const deleted = deletions.map(
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
   );
+  // An incident is shown with its duration, so only an effect of another length needs that figure.
+  const hasOwnDuration = !findings.incident || (effect !== null && lengthOf(effect) !== lengthOf(findings.incident));
   const [largest] = deletions;
   return {
     title: largest && !effect ? `${deletedKeys(largest)} were deleted` : (titleOf(effect, causes) ?? otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
-    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period),
+    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period).slice(hasOwnDuration ? 0 : 1),
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
   };
@@ -88,7 +91,7 @@ function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'a
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
-  return [
+  const figures = [
     {
       label: period.again ? 'Longest stop' : period.text ? 'Clients felt it for' : 'Lasted',
       value: `${facts.isCut(period) ? 'over ' : ''}${lasted(period)}`,
@@ -105,6 +108,11 @@ function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'a
       : [{ label: 'Worst commit latency, p99', value: duration(slowestMs), note: `usually ${duration(usualMs)}` }]),
     ...affectedClients(facts, wide),
   ];
+  const approximate = (figure: Report['figures'][number]) => ({
+    ...figure,
+    value: figure.value.replace(/^(?=\d)/, 'about '),
+  });
+  return samples.some(isCoarse) ? figures.map(approximate) : figures;
 }
 
 /** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */

@@ -94,7 +94,7 @@ test('nothing is ruled out that a missing record, an unexplained end or an earli
   expect(ruledOut().filter((cause) => /^(clientsLoad|clientsUnauthorized|peerRefused)$/.test(cause))).toEqual([]);
   expect(explain(facts).notKnown.join()).toMatch(/Not measured.*"Client load"/);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
-  expect(ruledOut()).toEqual(['failover']);
+  expect(ruledOut()).toEqual([]);
 });
 
 test.for([

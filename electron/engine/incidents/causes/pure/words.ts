@@ -1,6 +1,7 @@
 /** Formats numbers and times for sentences. */
 
 import { formatDuration, formatPercent, listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Explanation } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { lengthOf } from './periods.ts';
 
@@ -48,12 +49,27 @@ interface Horizon {
   readonly latestUnixMs: number;
 }
 
-/** Gives dates where a time of day would be ambiguous. */
-export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: string | undefined): Times {
+/** In place of a time zone: sentences get placeholders, which `withLocalTimes` fills in for each reader. */
+export const ANY_TIME_ZONE = 'placeholders';
+
+function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boolean) => string {
+  if (timeZone === ANY_TIME_ZONE)
+    return (unixMs, withDate) => `{{${withDate ? 'date' : 'time'}:${Math.floor(unixMs / 1000)}}}`;
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', timeZone });
   const dated = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium', timeZone });
-  const clock = (unixMs: number) =>
-    (Math.max(lengthOf(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS ? dated : time).format(unixMs);
+  return (unixMs, withDate) => (withDate ? dated : time).format(unixMs);
+}
+
+export function withLocalTimes(explanation: Explanation, timeZone: string | undefined): Explanation {
+  const clock = clockIn(timeZone);
+  const fill = (_: string, form: string, seconds: string) => clock(Number(seconds) * 1000, form === 'date');
+  return JSON.parse(JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill)) as Explanation;
+}
+
+/** Gives dates where a time of day would be ambiguous. */
+export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: string | undefined): Times {
+  const format = clockIn(timeZone);
+  const clock = (unixMs: number) => format(unixMs, Math.max(lengthOf(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS);
   const at = (unixMs: number) => `at ${clock(unixMs)}`;
   const goesOn = ({ toUnixMs }: Period) => toUnixMs >= latestUnixMs;
   const isCut = ({ fromUnixMs, toUnixMs }: Period) =>

@@ -1,0 +1,90 @@
+/** An explanation as text: a summary that fits one screen, or all of it. */
+import type { Explanation, Finding, Report } from '../../contract/causes.ts';
+import { findingsIn, reportIn } from '../../contract/post-mortem.ts';
+import { formatTime } from '../../contract/times.ts';
+import { hintsFor } from '../hints.ts';
+import { indented, type Lines, paragraphs } from '../lines.ts';
+
+const SCREEN = { rows: 23, columns: 80 };
+const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
+
+/** The title, the main cause and its next step are always shown. The rest is added while it fits. */
+export function summaryOf(explanation: Explanation): string[] {
+  const { notKnown, remedies } = explanation;
+  const { figures, timeline } = reportIn(explanation);
+  const { reasons, others, todo } = findingsIn(explanation);
+  const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
+  const shown = {
+    Effect: [] as string[],
+    Causes: causes.slice(0, 1),
+    'What to do': steps[0] ?? [],
+    'Also in this period': [] as string[],
+    Timeline: [] as string[],
+    'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
+  };
+  const lines = () => [
+    headlineOf(explanation),
+    ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
+    MORE,
+  ];
+  const add = (title: keyof typeof shown, more: readonly string[]) => {
+    const before = shown[title];
+    shown[title] = [...new Set([...before, ...more])];
+    const rows = lines().reduce((sum, { length }) => sum + Math.ceil(length / SCREEN.columns), 0);
+    if (rows > SCREEN.rows) shown[title] = before;
+  };
+  add('Effect', figures.slice(0, 2).map(figureLine));
+  for (const cause of causes) add('Causes', [cause]);
+  add('Not known', notKnown.slice(0, 1));
+  for (const other of others.slice(0, 2)) add('Also in this period', [headOf(other)]);
+  // A mass deletion is only in the timeline.
+  add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
+  for (const step of steps) add('What to do', step);
+  for (const figure of figures) add('Effect', [figureLine(figure)]);
+  for (const text of notKnown) add('Not known', [text]);
+  return lines();
+}
+
+function headlineOf(explanation: Explanation): string {
+  const { title, timeline } = reportIn(explanation);
+  return timeline.length === 0 || explanation.verdict === 'quiet' ? explanation.sentence : title;
+}
+
+const headOf = ({ title, text }: Finding) => `${title}: ${text}`;
+const figureLine = ({ label, value, note }: Report['figures'][number]) => `${label}: ${value}${note && ` (${note})`}`;
+const timelineLine = ({ atUnixMs, text }: Report['timeline'][number]) => `${formatTime(atUnixMs)}  ${text}`;
+
+export function detailsOf(explanation: Explanation): Lines {
+  const { ruledOut, notKnown, remedies } = explanation;
+  const { figures, timeline } = reportIn(explanation);
+  const { reasons, consequences, others, todo } = findingsIn(explanation);
+  return paragraphs([
+    headlineOf(explanation),
+    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
+    ...section('Effect', figures.map(figureLine)),
+    ...section('Timeline', timeline.map(timelineLine)),
+    ...section('Causes', reasons.flatMap(causeLines)),
+    ...section('What the fault did', consequences.flatMap(causeLines)),
+    ...section('What to do', todo.flatMap(todoLines)),
+    ...section(
+      'Also in this period',
+      others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
+    ),
+    ...section(
+      'Ruled out',
+      ruledOut.map(({ title, text }) => `${title}: ${text}`),
+    ),
+  ]);
+}
+
+function causeLines({ title, text, evidence }: Finding): string[] {
+  return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
+}
+
+function todoLines({ nextStep, remedies }: Finding): string[] {
+  return nextStep === undefined ? [] : [nextStep, ...hintsFor({ remedies })];
+}
+
+export function section(title: string, lines: readonly string[]): Lines[] {
+  return lines.length === 0 ? [] : [[title, lines.map((line) => `  ${line}`)]];
+}

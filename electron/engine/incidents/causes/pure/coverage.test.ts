@@ -1,0 +1,52 @@
+import { beforeEach, expect, test } from 'vitest';
+import { explain } from './explain.ts';
+import { at, calmDown, facts, node } from './records-under-test.ts';
+
+/** Two nodes restart within a second, and writes stop for the remaining 40 s. */
+beforeEach(() => {
+  calmDown();
+  facts.toUnixMs = at(60);
+  for (const sample of outage())
+    Object.assign(sample, { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600 });
+  for (const slot of [2, 3])
+    node(slot).events.push({
+      atUnixMs: at(21),
+      kind: 'runBegan',
+      text: '',
+      lastRun: { way: 'stopped', text: 'was stopped', agoMs: 800 },
+    });
+});
+
+const outage = () => facts.nodes.flatMap(({ samples }) => samples.slice(21));
+
+test('short restarts do not explain a long outage', () => {
+  expect(explain(facts)).toMatchObject({
+    verdict: 'unknown',
+    report: { title: 'Writes stopped: cause not known' },
+    notKnown: expect.arrayContaining(['No cause is known for the last 37 s.']),
+  });
+});
+
+test('the cause that covers more comes first', () => {
+  for (const sample of node(2).samples.slice(21, 33)) sample.isDiskFull = 1;
+  for (const sample of node(3).samples.slice(24, 50)) sample.fsyncP50Ms = 900;
+  expect(
+    explain(facts)
+      .causes.slice(0, 3)
+      .map(({ cause }) => cause),
+  ).toEqual(['slowDisk', 'diskFull', 'stopped']);
+});
+
+test.each([
+  ['notYetValid', 'wrong clocks on node-2 and node-3'],
+  ['expired', 'peer connections refused at node-2 and node-3'],
+] as const)('nodes that refuse every certificate as %s are the cause', (flaw, cause) => {
+  for (const peer of outage().flatMap(({ peers }) => peers)) peer.heartbeats = 0;
+  for (const second of [22, 32, 42, 52])
+    for (const slot of [2, 3])
+      for (const memberSlot of [1, 5 - slot])
+        node(slot).events.push({ atUnixMs: at(second), kind: 'linkFlawed', text: '', flaw, memberSlot });
+  const { report, causes } = explain(facts);
+  expect(report?.title).toBe(`Writes stopped: ${cause}`);
+  expect(causes.filter(({ explains }) => explains)).toHaveLength(1);
+});

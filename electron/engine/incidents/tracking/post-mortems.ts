@@ -1,0 +1,173 @@
+/**
+ * Stores the post-mortem of each closed incident, so that it outlasts the flight records and their nodes. It is written
+ * again when the incident changes or a missing record arrives, but never from less evidence than it has.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as z from 'zod';
+import { type Facts, type PostMortem, postMortemSchema } from '../../../contract/causes.ts';
+import { type ClusterPeriod, hasCause, type Incident, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
+import { explain } from '../causes/pure/explain.ts';
+import { contains, endingAt, widened } from '../causes/pure/periods.ts';
+import { ANY_TIME_ZONE, withLocalTimes } from '../causes/pure/words.ts';
+import { evidenceSeries } from './evidence-series.ts';
+import type { IncidentParts } from './happenings.ts';
+
+const POST_MORTEM = 'postMortem';
+/** What each post-mortem rests on. These small documents are read at startup. */
+const BASIS = 'postMortemBasis';
+const basisSchema = z.object({
+  incidentId: z.number(),
+  fromUnixMs: z.number(),
+  toUnixMs: z.number(),
+  readAtUnixMs: z.number(),
+  /** The number of samples of each node, by node id. */
+  samples: z.record(z.string(), z.number()),
+  unreadHostIds: z.array(z.string()),
+});
+type Basis = z.infer<typeof basisSchema>;
+
+/** A host that answers without its record is asked again this often. */
+const RETRY_MS = 300_000;
+/** Two readings of one record differ at their edges. */
+const SAME_SAMPLES_RATIO = 0.8;
+/** A command that has found incidents stays this long to store them. The next engine stores the rest. */
+const CLOSING_MS = 1500;
+
+export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' | 'log'> {
+  readonly incidents: Pick<IncidentParts['incidents'], 'list'>;
+  readonly gather: (period: ClusterPeriod) => Promise<Facts>;
+  readonly isReachable: (hostId: string) => boolean;
+}
+
+export class PostMortems {
+  readonly #parts: PostMortemParts;
+  readonly #bases: Map<number, Basis>;
+  readonly #closedAtStart: ReadonlySet<number>;
+  readonly #retryAtUnixMs = new Map<number, number>();
+  readonly #timer = setInterval(() => void this.saveDue(), 5000).unref();
+  /** One reading at a time, which bounds the memory and the load on the hosts. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #saving: Promise<void> | null = null;
+  #isClosed = false;
+
+  constructor(parts: PostMortemParts) {
+    this.#parts = parts;
+    this.#bases = new Map(parts.store.listDocuments(BASIS, basisSchema, Infinity).map((one) => [one.incidentId, one]));
+    this.#closedAtStart = new Set(this.#closedIds());
+  }
+
+  /** null: there is no such incident, or the flight records cannot explain it. */
+  async get(incidentId: number, timeZone?: string): Promise<PostMortem | null> {
+    const incident = this.#parts.incidents.list().find((one) => one.incidentId === incidentId);
+    if (incident === undefined) return null;
+    const found =
+      (this.#isDue(incident) ? await this.#renew(incident) : null) ??
+      this.#parts.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
+    return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
+  }
+
+  /** Stores what is missing or outdated, newest first. Never rejects. */
+  saveDue(): Promise<void> {
+    this.#saving ??= this.#saveEach()
+      .catch((err: unknown) => this.#warn(err))
+      .finally(() => (this.#saving = null));
+    return this.#saving;
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    if (this.#closedIds().some((id) => !this.#closedAtStart.has(id)))
+      await Promise.race([this.saveDue(), sleep(CLOSING_MS, null, { ref: false })]);
+    this.#isClosed = true;
+  }
+
+  #closedIds(): number[] {
+    return this.#parts.incidents.list().flatMap((one) => (one.endedAtUnixMs === null ? [] : one.incidentId));
+  }
+
+  async #saveEach(): Promise<void> {
+    const { incidents, store, clock } = this.#parts;
+    const known = new Set(incidents.list().map(({ incidentId }) => incidentId));
+    for (const id of this.#bases.keys().filter((one) => !known.has(one))) {
+      for (const kind of [POST_MORTEM, BASIS]) store.removeDocument(kind, String(id));
+      this.#bases.delete(id);
+    }
+    for (const incident of incidents.list()) {
+      const { incidentId, endedAtUnixMs } = incident;
+      if (this.#isClosed) return;
+      if (endedAtUnixMs === null || clock() < (this.#retryAtUnixMs.get(incidentId) ?? 0) || !this.#isDue(incident))
+        continue;
+      // A crash loop changes its incident every few seconds.
+      if (this.#bases.has(incidentId) && clock() < endedAtUnixMs + MARGIN_MS) continue;
+      await this.#renew(incident).catch((err: unknown) => this.#warn(err));
+      if (this.#isDue(incident)) this.#retryAtUnixMs.set(incidentId, clock() + RETRY_MS);
+    }
+  }
+
+  #isDue({ incidentId, beganAtUnixMs, endedAtUnixMs }: Incident): boolean {
+    const basis = this.#bases.get(incidentId);
+    if (basis?.fromUnixMs !== beganAtUnixMs || basis.toUnixMs !== endedAtUnixMs) return true;
+    const completeAtUnixMs = basis.toUnixMs + MARGIN_MS;
+    const lacksRecovery = basis.readAtUnixMs < completeAtUnixMs && this.#parts.clock() >= completeAtUnixMs;
+    return lacksRecovery || basis.unreadHostIds.some(this.#parts.isReachable);
+  }
+
+  /** null: there is nothing better than what is stored. */
+  #renew(incident: Incident): Promise<PostMortem | null> {
+    const result = this.#queue.then(() => (!this.#isClosed && this.#isDue(incident) ? this.#read(incident) : null));
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+
+  async #read(incident: Incident): Promise<PostMortem | null> {
+    const { store, incidents, gather, clock } = this.#parts;
+    const { incidentId, beganAtUnixMs: fromUnixMs, endedAtUnixMs: toUnixMs } = incident;
+    const clusterId = incident.clusterId ?? store.listMembersOnHost(incident.hostId ?? '')[0]?.clusterId;
+    if (!hasCause(incident) || clusterId === undefined || store.getCluster(clusterId) === null) return null;
+    const readAtUnixMs = clock();
+    const gathered = await gather({ clusterId, ...periodAround(incident, readAtUnixMs, incidents.list()) });
+    // Other incidents of that time have post-mortems of their own.
+    const facts = { ...gathered, incidents: [incident] };
+    const explanation = explain(facts, ANY_TIME_ZONE, toUnixMs === null ? undefined : { fromUnixMs, toUnixMs });
+    const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
+    if (toUnixMs === null || this.#isClosed) return postMortem;
+    const near = widened({ fromUnixMs, toUnixMs }, MARGIN_MS);
+    const basis: Basis = {
+      incidentId,
+      fromUnixMs,
+      toUnixMs,
+      readAtUnixMs,
+      samples: Object.fromEntries(
+        facts.nodes.map(({ nodeId, samples }) => [
+          nodeId,
+          samples.filter(({ atUnixMs }) => contains(near, endingAt(atUnixMs, 0))).length,
+        ]),
+      ),
+      unreadHostIds: facts.nodes.flatMap(({ problem, hostId }) => (problem === null ? [] : hostId)),
+    };
+    const before = this.#bases.get(incidentId);
+    const isWorse = before !== undefined && losesEvidence(before, basis);
+    const kept = isWorse ? { ...basis, samples: before.samples } : basis;
+    try {
+      if (!isWorse) store.putDocument(POST_MORTEM, String(incidentId), postMortem);
+      store.putDocument(BASIS, String(incidentId), kept);
+      this.#bases.set(incidentId, kept);
+    } catch (err) {
+      this.#warn(err);
+    }
+    return isWorse ? null : postMortem;
+  }
+
+  #warn(err: unknown): void {
+    if (!this.#isClosed) this.#parts.log.warn({ err }, 'a post-mortem could not be stored');
+  }
+}
+
+/** An incident whose times have changed a lot needs a new post-mortem, whatever that rests on. */
+function losesEvidence(before: Basis, now: Basis): boolean {
+  const isSame = contains(widened(before, MARGIN_MS), now) && contains(widened(now, MARGIN_MS), before);
+  return (
+    isSame &&
+    Object.entries(before.samples).some(([nodeId, count]) => (now.samples[nodeId] ?? 0) < count * SAME_SAMPLES_RATIO)
+  );
+}

@@ -1,0 +1,41 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { RunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { at, calmDown, facts, node, suffer } from '../../causes/pure/records-under-test.ts';
+import { crashesIn } from './crashes.ts';
+import { IncidentLog } from './incident-log.ts';
+
+let log: IncidentLog;
+beforeEach(() => {
+  calmDown();
+  log = new IncidentLog();
+});
+
+/** Reads a record with these exits of 200 ms, and returns the titles of all incidents. */
+function read(seconds: readonly number[], end: Partial<RunEnd> = {}): string[] {
+  const lastRun = { way: 'killed', text: 'was killed', agoMs: 200, ...end } as const;
+  node(2).events = seconds.map((second) => ({ atUnixMs: at(second), kind: 'runBegan', text: '', lastRun }));
+  const found = crashesIn({ ...facts, toUnixMs: at(9000) }, { ...facts, name: 'orders' });
+  log.change((symptoms) => symptoms.merge(found, at(9000)));
+  return log.incidents.map(({ title }) => title);
+}
+
+test.each<[Partial<RunEnd>, number]>([
+  [{ way: 'killed' }, 1],
+  [{ way: 'outOfMemory' }, 1],
+  [{ way: 'failed', exitReason: 'crashed' }, 1],
+  [{ way: 'hostRestarted', isUnclean: true }, 1],
+  [{ way: 'hostRestarted' }, 0],
+  [{ way: 'stopped' }, 0],
+])('the exit %j makes %i incidents', (end, count) => expect(read([20], end)).toHaveLength(count));
+
+test('a series is one incident, in whichever order and however often it is read', () => {
+  expect(read([1000, 20])).toHaveLength(2);
+  expect(read([20, 60, 500])).toEqual(['node-2 of orders crashed 4 times']);
+  expect(read([500, 5000])).toEqual(['node-2 of orders crashed', 'node-2 of orders crashed 4 times']);
+  expect(log.incidents[1]).toMatchObject({ incidentId: 1, endedAtUnixMs: at(1000), crashes: { length: 4 } });
+});
+
+test('maintenance covers a crash on its host', () => {
+  suffer([2], { inMaintenance: 2 });
+  expect(read([25])).toEqual([]);
+});
