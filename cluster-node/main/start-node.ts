@@ -142,7 +142,12 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       nowUnixMs: Date.now,
       logger,
     });
-    node = new SynodNode({ ...parts, revisionAges, crashes, host: new HostWatch({ ...drives, devices, recorder, logger }) });
+    node = new SynodNode({
+      ...parts,
+      revisionAges,
+      crashes,
+      host: new HostWatch({ ...drives, devices, recorder, logger }),
+    });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;

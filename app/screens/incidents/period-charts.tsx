@@ -5,11 +5,12 @@ import type { Explanation, PostMortem } from '../../../electron/contract/causes.
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
 import { reportIn } from '../../../electron/contract/post-mortem.ts';
 import { type Inquiry, InquiryContext, RecordingContext } from '../../charts/chart-context.ts';
-import { type ChartSpec, seriesOf } from '../../charts/chart-line.ts';
+import { seriesOf } from '../../charts/chart-line.ts';
 import { MemberCharts } from '../../charts/cluster/cluster-charts.tsx';
 import { chartsOfSeries } from '../../charts/cluster/cluster-specs.ts';
 import { type Charted, ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
+import type { ChartSpec } from '../../charts/use-chart.ts';
 import { distanceMs } from '../../live/bundle.ts';
 import { figureAt, type Row, rowsOf } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';

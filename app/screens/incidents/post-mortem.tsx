@@ -25,7 +25,7 @@ export function PostMortem(props: {
 }) {
   const { explanation, failure, incident, isOfBundle = false } = props;
   const duration = useAtNow(
-    (now) => incident && durationInWords(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
+    (now) => incident !== undefined && durationInWords(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
   );
   if (failure !== null) return <FailureNote failure={failure} />;
   if (explanation === null) return <Busy className="surface h-80 justify-center">Reading the nodes' records…</Busy>;

@@ -21,9 +21,9 @@ export function evidenceSeries(facts: Facts, { report, causes }: Explanation): P
     ...[...(report?.series ?? []), ...linked].map((key) => splitSeriesKey(key).metric),
   ]);
   const cluster = { clusterId, voters: nodes.map(({ memberSlot }) => memberSlot) };
-  const frames = framesOf(cluster, nodes, toUnixMs - fromUnixMs > MAX_FINE_MS ? Infinity : 0)
-    .filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs)
-    .toArray();
+  const frames = [...framesOf(cluster, nodes, toUnixMs - fromUnixMs > MAX_FINE_MS ? Infinity : 0)].filter(
+    ({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs,
+  );
   const series = new Map<string, Float64Array>();
   for (const [at, { rows }] of frames.entries())
     for (const { subject, kind, values } of rows)

@@ -88,7 +88,7 @@ export class PostMortems {
   async #saveEach(): Promise<void> {
     const { incidents, store, clock } = this.#parts;
     const known = new Set(incidents.list().map(({ incidentId }) => incidentId));
-    for (const id of this.#bases.keys().filter((one) => !known.has(one))) {
+    for (const id of [...this.#bases.keys()].filter((one) => !known.has(one))) {
       for (const kind of [POST_MORTEM, BASIS]) store.removeDocument(kind, String(id));
       this.#bases.delete(id);
     }
