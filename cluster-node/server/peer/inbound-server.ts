@@ -6,6 +6,7 @@
  */
 import type { Socket } from 'node:net';
 import type tls from 'node:tls';
+import { certificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supersedes } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
@@ -14,7 +15,6 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
 import { Newcomers } from '../net/newcomers.ts';
-import { certificateRefusal } from './certificate-refusal.ts';
 import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';

@@ -50,3 +50,13 @@ export function verbIn(step: string): string | undefined {
 export function addedAddressIn(outcome: string): string | undefined {
   return /@([^@]+), port \d+$/.exec(outcome)?.[1];
 }
+
+const CERTIFICATE_REFUSED = 'its certificate is not of this cluster: ';
+
+/** The released `refused` frame has only a text, so OpenSSL's code keeps the form that every release gives it. */
+export const certificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
+
+/** null: the peer refused something other than the certificate. */
+export function certificateErrorIn(reason: string): string | null {
+  return reason.startsWith(CERTIFICATE_REFUSED) ? reason.slice(CERTIFICATE_REFUSED.length) : null;
+}

@@ -1,7 +1,7 @@
 /** A cause must account for the effect, so causes are ranked by how much of it they cover. */
 import type { Period } from '../../../../contract/period.ts';
 import type { Named } from './cause.ts';
-import { gapsIn, lengthOf } from './periods.ts';
+import { episodesOf, gapsIn, lengthOf } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { total } from './statistics.ts';
 import { lasted } from './words.ts';
@@ -31,10 +31,11 @@ const shareOf = (effect: Period, causes: readonly Period[]) =>
  * short pauses can account for a long slowdown.
  */
 export function coverageOf(facts: Period, effect: Period | null, candidates: readonly Named[]) {
-  // Causes are known only within the period.
+  // Causes that lie wholly outside the period are not looked for.
+  const [known = facts] = episodesOf([facts, ...candidates], Infinity);
   const seen = effect && {
-    fromUnixMs: Math.max(effect.fromUnixMs, facts.fromUnixMs),
-    toUnixMs: Math.min(effect.toUnixMs, facts.toUnixMs),
+    fromUnixMs: Math.max(effect.fromUnixMs, known.fromUnixMs),
+    toUnixMs: Math.min(effect.toUnixMs, known.toUnixMs),
   };
   const byName = Map.groupBy(candidates, ({ name }) => name);
   const shares = new Map([...byName].map(([name, same]) => [name, seen ? shareOf(seen, same) : 1]));

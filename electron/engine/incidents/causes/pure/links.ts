@@ -153,6 +153,14 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
  * `cut`: the links that carried nothing. `stuck`: what shows that only large packets were lost.
  */
 export function interruptions(facts: IndexedFacts) {
+  const found = knownInterruptions.get(facts) ?? findInterruptions(facts);
+  knownInterruptions.set(facts, found);
+  return found;
+}
+
+const knownInterruptions = new WeakMap<IndexedFacts, ReturnType<typeof findInterruptions>>();
+
+function findInterruptions(facts: IndexedFacts) {
   const limitMs = facts.heartbeatMs + Math.max(facts.heartbeatMs, RESEND_MS);
   const isBad = (report: Report, pauseMs: number) =>
     (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
@@ -208,6 +216,9 @@ export function placeOf(episodes: readonly (Link & Period)[]): { nodes: NodeFact
   if (nodes.length === 1) return { nodes, words: `the links of ${names}` };
   return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
 }
+
+export const hasCuts = (facts: IndexedFacts) =>
+  interruptions(facts).some((group) => group.cut.length > 0 && overlap(group, facts));
 
 export const hasFlaws = (facts: IndexedFacts) =>
   [...flawsOf(facts), ...facts.nodes.flatMap((node) => alarmsFor(node, 'nameUnresolved'))].some((flaw) =>

@@ -140,7 +140,11 @@ describe('recordings', () => {
     expect(found(torn, recording(2), recording(3))).toEqual([]);
     const lastRun = { way: 'killed', text: 'was killed', agoMs: 20_000 } as const;
     const killed = { ...torn, events: [{ atUnixMs: 60_000, kind: 'runBegan', text: '', lastRun }] };
-    expect(found(killed)).toEqual(['node-1 of orders is down 41-59', 'orders has no quorum 41-59']);
+    expect(found(killed)).toEqual([
+      'node-1 of orders is down 41-59',
+      'orders has no quorum 41-59',
+      'node-1 of orders crashed 40-60',
+    ]);
   });
 
   it('of ten seconds a sample make no incident of a spike', () => {

@@ -2,7 +2,7 @@
 import type { Period } from '../../../../../contract/period.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
-import { checkLinks, flawsOf, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
+import { checkLinks, flawsOf, hasCuts, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
 import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
@@ -30,7 +30,8 @@ export const largePacketsLost: Cause = {
           symptomOf: ['cpuStarved'],
         };
       }),
-  isFoundAsAnother: (facts) => flawsOf(facts).some((one) => one.flaw === 'largePackets' && overlap(one, facts)),
+  isFoundAsAnother: (facts) =>
+    hasCuts(facts) || flawsOf(facts).some((one) => one.flaw === 'largePackets' && overlap(one, facts)),
   against: (facts) =>
     // Only a new handshake tests the path, and a short stall does not cause one.
     signOfInterruption(facts) === null ? ifLinksAreKnown(facts, 'No link between running nodes stalled.') : null,

@@ -2,6 +2,7 @@
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import {
   checkLinks,
+  hasCuts,
   hasFlaws,
   interruptions,
   type LinkEpisode,
@@ -61,7 +62,7 @@ export const linkLossy: Cause = {
           symptomOf: ['cpuStarved', 'packetsCorrupted'],
         };
       }),
-  isFoundAsAnother: hasFlaws,
+  isFoundAsAnother: (facts) => hasFlaws(facts) || hasCuts(facts),
   sign: (facts) => signOfInterruption(facts) ?? signOnHost(facts, ['network']),
   against: (facts) => (reportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
 };

@@ -62,8 +62,8 @@ test('syncs that take only a few pauses may be a symptom of a starved process', 
   expect([isSymptom(49), isSymptom(50)]).toEqual([false, true]);
 });
 
-test('what rules the cause out leaves pauses out of slow syncs, and not out of fast ones', () => {
-  expect(slowDisk.against(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })))).toContain('most 10 ms');
+test('syncs that the status calls slow do not rule the cause out, even during pauses', () => {
+  expect(slowDisk.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })))).toContain('200 ms per sync');
   expect(slowDisk.against(factsWith([], { fsyncP50Ms: 3, longestPauseMs: 9 }))).toContain('most 3 ms');
 });
 

@@ -7,8 +7,9 @@ import { eventsOf } from '../facts.ts';
 import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { duration, namesOf } from '../words.ts';
 
-/** A snapshot is recorded when it ends, so one that began this recently may still be running. */
+/** A snapshot is recorded when it ends, so commits that were slow this recently may be due to one that still runs. */
 const RUNNING_MS = 15_000;
+const SLOW_COMMIT_MS = 50;
 
 export const snapshot: Cause = {
   title: 'Snapshot',
@@ -30,5 +31,9 @@ export const snapshot: Cause = {
       }),
     ),
   against: (facts) =>
-    facts.nowUnixMs - facts.toUnixMs < RUNNING_MS ? null : ifExitsAreKnown(facts, 'No node finished a snapshot.'),
+    facts.samples.some(
+      ({ atUnixMs, commitP99Ms }) => facts.nowUnixMs - atUnixMs < RUNNING_MS && (commitP99Ms ?? 0) >= SLOW_COMMIT_MS,
+    )
+      ? null
+      : ifExitsAreKnown(facts, 'No node finished a snapshot.'),
 };
