@@ -35,10 +35,10 @@ export function summaryOf(explanation: Explanation): string[] {
   };
   add('Effect', figures.slice(0, 2).map(figureLine));
   for (const cause of causes) add('Causes', [cause]);
-  add('Not known', notKnown.slice(0, 1));
-  for (const other of others.slice(0, 2)) add('Also in this period', [headOf(other)]);
   // A mass deletion is only in the timeline.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
+  add('Not known', notKnown.slice(0, 1));
+  for (const other of others.slice(0, 2)) add('Also in this period', [headOf(other)]);
   for (const step of steps) add('What to do', step);
   for (const figure of figures) add('Effect', [figureLine(figure)]);
   for (const text of notKnown) add('Not known', [text]);

@@ -27,7 +27,7 @@ import { table } from '../table.ts';
 import { detailsOf, section, summaryOf } from './incident-text.ts';
 
 const formOptions = {
-  '--details': 'with all evidence, other findings and the causes that were ruled out',
+  '--details': 'print everything, including the causes that were ruled out',
   '--markdown': 'as text for a ticket',
 } as const;
 type Form = GlobalOptions & { readonly markdown?: boolean | undefined; readonly details?: boolean | undefined };
@@ -174,7 +174,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
       ...(cluster === undefined && explanation === null
         ? ['Its cluster is no longer in the fleet, so there are no recordings.']
         : []),
-      ...(explanation === null ? [] : [describe(explanation, options)]),
+      ...(explanation === null ? [] : [detailsOf(options.details ? explanation : { ...explanation, ruledOut: [] })]),
       ...section('Events', chronicle({ events, actions, notes })),
     ]),
   );

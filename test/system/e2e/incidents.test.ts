@@ -144,15 +144,16 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await link('Incidents').click();
     const row = screen.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
     await row.waitFor();
-    const [began = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
+    const [when = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
+    const began = when.trim().split('\n').at(-1);
     await row.getByRole('link').click();
     const effect = page.getByLabel('Effect', { exact: true });
-    await screen.shown(effect, new RegExp(`Duration\\s*${duration}\\s*from ${began.trim()}`, 'i'));
+    await screen.shown(effect, new RegExp(`Duration\\s*${duration}\\s*from ${began}`, 'i'));
     const title = await screen.at('incident-title').innerText();
     await screen.button('Zoom in').click();
     await link('Explain the shown period').waitFor();
     expect(await screen.at('incident-title').innerText()).toBe(title);
-    expect(await effect.innerText()).toContain(began.trim());
+    expect(await effect.innerText()).toContain(began);
     expect(await page.getByRole('figure').count()).toBeLessThanOrEqual(3);
     // The chart that proves the cause needs no click.
     await screen.at('evidence-chart').first().waitFor(PATIENCE);

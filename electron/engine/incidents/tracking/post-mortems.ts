@@ -128,7 +128,11 @@ export class PostMortems {
     const gathered = await gather({ clusterId, ...periodAround(incident, readAtUnixMs, incidents.list()) });
     // Other incidents of that time have post-mortems of their own.
     const facts = { ...gathered, incidents: [incident] };
-    const explanation = explain(facts, ANY_TIME_ZONE, toUnixMs === null ? undefined : { fromUnixMs, toUnixMs });
+    const explanation = explain(
+      facts,
+      ANY_TIME_ZONE,
+      toUnixMs === null ? undefined : { fromUnixMs, toUnixMs, crashes: incident.crashes },
+    );
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
     if (toUnixMs === null || this.#isClosed) return postMortem;
     const near = widened({ fromUnixMs, toUnixMs }, MARGIN_MS);

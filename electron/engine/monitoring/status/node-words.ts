@@ -2,6 +2,7 @@
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { involves } from '../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { answeringUnseen } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { type ClusterStatus, conditionOf } from './cluster-status.ts';
@@ -215,6 +216,8 @@ function reasonOfStray({ memberSlot }: MemberStatus, { leader, cut }: ClusterSta
 
 function reasonOfMinority(member: MemberStatus, status: ClusterStatus): Reason {
   if (isCutByFault(member, status)) return be('cut off by an injected fault');
+  if (verdictOf(status).situation.refusedLinks.some((link) => involves(link, member.memberSlot)))
+    return be('without a quorum, because peer connections are refused');
   const alive = status.members.filter((one) => one.alive === true && one.standing === 'voter').length;
   return alive >= status.quorumSize
     ? be('cut off from the quorum')

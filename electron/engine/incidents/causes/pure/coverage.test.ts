@@ -50,3 +50,24 @@ test.each([
   expect(report?.title).toBe(`Writes stopped: ${cause}`);
   expect(causes.filter(({ explains }) => explains)).toHaveLength(1);
 });
+
+test('a series of crashes is told to its end, and a slow commit between them does not replace its cause', () => {
+  calmDown();
+  const crashes = [18, 28, 38].map((second) => ({ fromUnixMs: at(second) - 300, toUnixMs: at(second) }));
+  for (const { toUnixMs: atUnixMs } of crashes)
+    node(2).events.push({
+      atUnixMs,
+      kind: 'runBegan',
+      text: '',
+      lastRun: { way: 'killed', text: 'was killed', agoMs: 300 },
+    });
+  node(1).samples[24]!.commitP99Ms = 80;
+  const { report } = explain(facts, 'UTC', { fromUnixMs: at(17), toUnixMs: at(38), crashes });
+  expect(report?.cause).toBe('node-2 killed');
+  expect(report?.timeline.map(({ kind }) => kind).filter((kind) => kind !== 'event')).toEqual([
+    'cause',
+    'cause',
+    'cause',
+    'recovery',
+  ]);
+});

@@ -42,7 +42,11 @@ export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
   `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
 
 /** The worst thing within the period, or within its focus. null: clients noticed nothing. */
-export function effectOf(facts: IndexedFacts, found: readonly Found[]): Effect | null {
+export function effectOf(
+  facts: IndexedFacts,
+  found: readonly Found[],
+  within: readonly Period[] = [facts],
+): Effect | null {
   const asked = facts.focus ?? facts;
   const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
@@ -51,7 +55,7 @@ export function effectOf(facts: IndexedFacts, found: readonly Found[]): Effect |
   );
   const score = (effect: Effect) => effect.weight * Math.min(WEIGHED_MS, Math.max(1, sharedMs(effect, asked)));
   const [worst = null] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, asked)]
-    .filter((effect) => overlap(effect, asked))
+    .filter((effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)))
     .sort((a, b) => score(b) - score(a) || lengthOf(b) - lengthOf(a));
   return worst;
 }

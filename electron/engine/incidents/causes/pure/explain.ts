@@ -19,6 +19,11 @@ import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
 
+interface ClosedIncident extends Period {
+  /** If it is a series of crashes, what happened between them is not its effect. */
+  readonly crashes?: readonly Period[] | undefined;
+}
+
 /** An incident and its effect are measured differently, so their ends can differ by this much. */
 const SAME_TIME_MS = 4000;
 
@@ -26,7 +31,7 @@ const SAME_TIME_MS = 4000;
  * `timeZone` is for the times in sentences; default: that of this process. `incident`: the times of the closed incident
  * that is explained, which the explanation then repeats.
  */
-export function explain(given: Facts, timeZone?: string, incident?: Period): Explanation {
+export function explain(given: Facts, timeZone?: string, incident?: ClosedIncident): Explanation {
   const facts = indexFacts(given, timeZone);
   const asked = { clusterId: facts.clusterId, ...periodOf(facts) };
   const empty = whyEmpty(facts);
@@ -34,7 +39,11 @@ export function explain(given: Facts, timeZone?: string, incident?: Period): Exp
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
   const all = findAll(facts);
   const distinct = withSymptomsFolded(all);
-  const effect = effectOf(facts, distinct);
+  const effect = effectOf(
+    facts,
+    distinct,
+    incident?.crashes?.map((crash) => widened(crash, NEAR_MS)),
+  );
   const matter = effect ?? facts.focus ?? facts;
   // An effect outlasts its cause, but never comes before it.
   const isTimely = (one: Period) => overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
@@ -62,7 +71,7 @@ export function explain(given: Facts, timeZone?: string, incident?: Period): Exp
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
-  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...incident } : effect;
+  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
@@ -71,6 +80,10 @@ export function explain(given: Facts, timeZone?: string, incident?: Period): Exp
       effect: shown,
       incident,
       reasons: effect === null ? [...reasons, ...beside] : reasons,
+      exits: distinct.filter(
+        ({ strength, name, ...period }) =>
+          strength?.isDown && name === reasons[0]?.name && overlap(period, facts.focus ?? matter),
+      ),
       consequences,
       isOpen,
     }),

@@ -38,7 +38,7 @@ interface Findings extends Omit<Course, 'period'> {
 export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const { effect, reasons, isOpen } = findings;
   const same = reasons.filter(({ name }) => name === reasons[0]?.name);
-  const [period = null] = effect ? [effect] : episodesOf(same, Number.POSITIVE_INFINITY);
+  const [period = null] = effect ? [effect] : episodesOf([...same, ...findings.exits], Number.POSITIVE_INFINITY);
   const causes = briefsOf(same, isOpen);
   const isUnrecorded = facts.samples.length === 0;
   const deletions = deletionsIn(facts);

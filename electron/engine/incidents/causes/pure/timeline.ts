@@ -30,16 +30,19 @@ export interface Course {
   readonly reasons: readonly Named[];
   /** What the injected faults among the reasons did. */
   readonly consequences: readonly Named[];
+  /** Every occurrence of the main cause, if it ends a node's process. */
+  readonly exits: readonly Named[];
   /** The time of the effect, or else of the main cause. */
   readonly period: Period;
 }
 
 /** `otherLines`: how many the caller adds. */
 export function timelineOf(facts: IndexedFacts, course: Course, otherLines: number): Line[] {
-  const { effect, reasons: all, consequences, period } = course;
+  const { effect, reasons: all, consequences, exits, period } = course;
+  const repeats = exits.filter((exit) => !all.some(({ fromUnixMs }) => fromUnixMs === exit.fromUnixMs));
   const reasons = all.slice(0, MOST_REASONS);
   const [main = period] = reasons;
-  const [whole = period] = episodesOf([period, main], Number.POSITIVE_INFINITY);
+  const [whole = period] = episodesOf([period, main, ...repeats], Number.POSITIVE_INFINITY);
   // A sample is dated by its beginning, which may be just before the cause.
   const afterCause = (one: Line) => {
     const near = reasons.map(({ fromUnixMs }) => fromUnixMs).filter((at) => at - one.atUnixMs <= NEAR_MS);
@@ -63,6 +66,9 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
       : []),
     ...ends.slice(0, 1),
     ...outcomeOf(facts, effect, whole).map(afterElection),
+    ...repeats
+      .filter((_, at) => at === 0 || at >= repeats.length - 2)
+      .map((one) => line('cause', one.fromUnixMs, clauseOf(one))),
     ...elections,
     ...ends.slice(1),
   ].slice(0, MOST_LINES - otherLines);

@@ -52,6 +52,7 @@ const bytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
 export const clientsLoad: Cause = {
   title: 'Client load',
   brief: () => 'heavy load from clients',
+  needsFineSamples: true,
   find: (facts) => {
     // Summed over the cluster: clients that move from one node to another do not add load.
     const usually = (figure: Figure<Sample>) => total(facts.nodes, ({ samples }) => usual(samples, figure));
