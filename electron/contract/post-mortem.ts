@@ -1,7 +1,7 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation, Finding, Report } from './causes.ts';
-import type { Symptom } from './incidents.ts';
+import { durationQualifier, type Symptom } from './incidents.ts';
 
 /** Names, such as "node-1" and "ops@desk", keep their case. */
 export const capitalized = (text: string) => text.replace(/^[a-z](?=[a-z]*[ :])/, (letter) => letter.toUpperCase());
@@ -34,9 +34,10 @@ export function findingsIn({ causes }: Explanation): Record<'reasons' | 'consequ
 }
 
 /** How long an incident has lasted. Its row in a list and its post-mortem both show this. */
-export function durationInWords({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom, nowUnixMs: number): string {
+export function durationInWords(symptom: Symptom, nowUnixMs: number): string {
+  const { beganAtUnixMs, endedAtUnixMs } = symptom;
   const length = formatDuration(Math.max(1, Math.round(((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs) / 1000)) * 1000);
-  return endedAtUnixMs === null ? `open for ${length}` : `${isEndKnown ? '' : 'at least '}${length}`;
+  return endedAtUnixMs === null ? `open for ${length}` : `${durationQualifier(symptom)}${length}`;
 }
 
 /** Mentions, addresses, domain names, references to issues and commits, and emoji codes. */

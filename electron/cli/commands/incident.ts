@@ -3,7 +3,6 @@ import type { Explanation } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import {
   concerns,
-  durationQualifier,
   type Happenings,
   hasCause,
   type Incident,

@@ -6,7 +6,7 @@ import { framesOf } from '../../monitoring/recordings/frames.ts';
 import { layoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 
 const MAX_POINTS = 300;
-/** A longer period gets one frame every ten seconds. */
+/** A longer period gets fewer frames than one per second. */
 const MAX_FINE_MS = 3_600_000;
 
 export function evidenceSeries(facts: Facts, { report, causes }: Explanation): PostMortem['history'] {
@@ -21,7 +21,8 @@ export function evidenceSeries(facts: Facts, { report, causes }: Explanation): P
     ...[...(report?.series ?? []), ...linked].map((key) => splitSeriesKey(key).metric),
   ]);
   const cluster = { clusterId, voters: nodes.map(({ memberSlot }) => memberSlot) };
-  const frames = [...framesOf(cluster, nodes, toUnixMs - fromUnixMs > MAX_FINE_MS ? Infinity : 0)].filter(
+  const stepMs = 1000 * Math.max(1, Math.ceil((toUnixMs - fromUnixMs) / MAX_FINE_MS));
+  const frames = [...framesOf(cluster, nodes, { stepMs })].filter(
     ({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs,
   );
   const series = new Map<string, Float64Array>();

@@ -115,9 +115,6 @@ export function hangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
 /** False if a node ran an earlier release, which measures less. */
 export const isCurrent = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
 
-/** The sample summarises ten seconds or more. A sample that is long only because of a pause does not. */
-export const isCoarse = ({ spanMs, longestPauseMs: pauseMs }: RecordedSample) => spanMs - (pauseMs ?? 0) > 5000;
-
 export function longestPauseMs(node: NodeFacts, period: Period): number {
   return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
 }

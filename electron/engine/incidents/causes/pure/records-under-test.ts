@@ -26,7 +26,13 @@ function healthy(memberSlot: number): NodeRecording {
     }));
   const protocol = { believedLeader: 1, hasQuorum: 1, writes: 10, commitP99Ms: 4, fsyncP50Ms: 1, longestSyncMs: 2 };
   const process = { lateMs: 0, longestPauseMs: 1, cpuRunMs: 20, cpuWaitMs: 1 };
-  const host = { memoryUsedRatio: 0.3, cgroupMemoryRatio: 0, diskUsedRatio: 0.4, deviceWriteMs: 0.5, deviceBusyRatio: 0.02 };
+  const host = {
+    memoryUsedRatio: 0.3,
+    cgroupMemoryRatio: 0,
+    diskUsedRatio: 0.4,
+    deviceWriteMs: 0.5,
+    deviceBusyRatio: 0.02,
+  };
   const clients = {
     okCalls: 10,
     limitedCalls: 0,

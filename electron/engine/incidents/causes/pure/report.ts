@@ -5,7 +5,7 @@ import {
   isConsole,
   totalOf,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { callsIn, handshakesIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { callsIn, handshakesIn, isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Report } from '../../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../../contract/metrics.ts';
 import type { Period } from '../../../../contract/period.ts';
@@ -14,7 +14,7 @@ import { type Named, nodeSeries } from './cause.ts';
 import { trafficIn } from './culprits.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
 import { commitMs, type Effect, usualCommitMs } from './effect.ts';
-import { type IndexedFacts, isCoarse, type Sample } from './facts.ts';
+import { type IndexedFacts, type Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { spareHandshakes } from './refusals.ts';
 import { NEAR_MS } from './sentence.ts';

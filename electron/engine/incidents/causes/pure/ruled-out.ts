@@ -1,9 +1,10 @@
 /** Sorts the causes that were not found into those that a measurement rules out, and those that remain possible. */
+import { isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import type { Named } from './cause.ts';
-import { eventsOf, type IndexedFacts, isCoarse } from './facts.ts';
+import { eventsOf, type IndexedFacts } from './facts.ts';
 import { overlap } from './periods.ts';
 import { causes } from './registry.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';

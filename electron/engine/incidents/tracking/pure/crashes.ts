@@ -76,6 +76,7 @@ export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom 
         ? { title: known.title, text }
         : { title: `${known.title} ${count}`, text: `The last time, ${text}` },
     crashes,
+    ...(found.isApproximate && crashes.length !== known.crashes?.length && { isApproximate: true }),
     beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),
     seenAtUnixMs,
     endedAtUnixMs,

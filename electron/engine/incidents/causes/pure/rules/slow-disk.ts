@@ -1,5 +1,6 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
 
+import { isCoarse } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   DISK_HANGS_AFTER_MS,
   LONG_SYNC_MS,
@@ -14,7 +15,6 @@ import {
   hangOf,
   hearsay,
   type IndexedFacts,
-  isCoarse,
   longestPauseMs,
   type NodeFacts,
   type Sample,
