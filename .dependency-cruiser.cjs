@@ -85,7 +85,7 @@ const nodeOrdersWithin = {
     'api',
     'net',
   ],
-  monitoring: ['hardware', 'recorder', 'metrics'],
+  monitoring: ['hardware', 'growth', 'recorder', 'metrics'],
   shared: ['judgement', 'formats', 'contract', 'basics'],
   'shared/contract': ['calls', 'services', 'faults', 'clients', 'cluster', 'host', 'common', 'etcd'],
 };

@@ -2,6 +2,7 @@
 import { stampOf } from '../server/api/inspection/stamps.ts';
 import type { NodePort } from '../server/api/port.ts';
 import type { NodeParts } from './node-parts.ts';
+import { GrowthWatch } from '../monitoring/growth/growth-watch.ts';
 import { DeletionWatch } from '../monitoring/recorder/deletion-watch.ts';
 import { RecorderSampler, type SamplerParts } from '../monitoring/recorder/sampler.ts';
 
@@ -22,5 +23,13 @@ export function startRecording(parts: NodeParts, { boot, port }: Running, look: 
     const found = deletions.observe(port.machine, nowMs);
     return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
   };
-  return new RecorderSampler({ ...parts, tally: meters.tally, look, events, self: loaded.self.memberSlot });
+  const growth = new GrowthWatch(loaded.config.autoCompaction);
+  growth
+    .load(loaded.dataDir, performance.now())
+    .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
+  const onSample: SamplerParts['onSample'] = ({ storeBytes, quotaBytes, diskUsedRatio, revision }, nowMs) => {
+    const diskBytes = recorder.host.space?.totalBytes ?? null;
+    meters.growth = growth.take({ storeBytes, quotaBytes, diskUsedRatio, diskBytes, revision }, nowMs);
+  };
+  return new RecorderSampler({ ...parts, tally: meters.tally, look, events, onSample, self: loaded.self.memberSlot });
 }

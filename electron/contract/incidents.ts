@@ -154,7 +154,7 @@ export function periodAround(incident: Incident, nowUnixMs: number, known: reado
 
 /** The recordings have nothing to say about certificates, which run out by themselves, or about backups. */
 export function hasCause({ kind }: Pick<Incident, 'kind'>): boolean {
-  return kind !== 'certificates' && kind !== 'backup';
+  return kind !== 'certificates' && kind !== 'backup' && kind !== 'growth';
 }
 
 /** Whether an incident is about this cluster or one of its hosts. */

@@ -48,6 +48,7 @@ const look = () => ({
   quotaBytes: 2 ** 31,
   keys: 123_456,
   leases: 1234,
+  revision: 12_345_678,
   isMemoryShort: false,
   cgroupMemoryRatio: 0,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },

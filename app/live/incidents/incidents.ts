@@ -47,6 +47,7 @@ export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
     return (
       formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + (endedAtUnixMs === null ? '' : choice)
     );
+  if (incident.kind === 'growth') return `${formatRoute({ screen: 'cluster', clusterId, tab: 'charts' })}?last=30d`;
   if (!hasCause(incident))
     return formatRoute({ screen: 'cluster', clusterId, tab: incident.kind === 'backup' ? 'backups' : 'access' });
   return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;

@@ -23,6 +23,7 @@ export interface SamplerParts {
   readonly self: number;
   /** Called once for each sample. */
   readonly events?: (nowMs: number) => readonly NewEvent[];
+  readonly onSample?: (measured: Measurement, nowMs: number) => void;
   readonly look: () => {
     readonly core: Pick<
       CoreStatus,
@@ -35,6 +36,7 @@ export interface SamplerParts {
     readonly quotaBytes: number | null;
     readonly keys: number;
     readonly leases: number;
+    readonly revision: number;
     readonly inMaintenance: number;
     readonly generation: number;
     readonly caughtUpAtUnixMs: number | null;
@@ -70,6 +72,7 @@ export class RecorderSampler {
     if (measured.spanMs === 0) return;
     this.#parts.recorder.sample(measured);
     this.#circumstances.onSample(measured, this.#parts.alarms.list(), nowMs);
+    this.#parts.onSample?.(measured, nowMs);
     for (const event of this.#parts.events?.(nowMs) ?? []) this.#tell(event);
     for (const event of overLimits(measured, this.#parts.tally.failure)) {
       if (nowMs - (this.#toldAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;

@@ -154,6 +154,7 @@ export class ClientPort implements NodePort {
       quotaBytes: this.#parts.memory.quotaBytes,
       keys: this.machine.keyCount,
       leases: this.machine.leases.size,
+      revision: this.machine.revision,
     };
   }
 

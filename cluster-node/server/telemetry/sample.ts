@@ -36,6 +36,7 @@ export class NodeMeters {
   readsTotal = 0;
   /** Changes of leader that this node has seen. */
   leaderChanges = 0;
+  growth: NodeGlance['growth'];
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
     if (kind === 'read') {
@@ -166,6 +167,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     dataBytes: storage.dataBytes,
     residentBytes: process.residentBytes,
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
+    growth: meters.growth,
     dutiesRevision: sources.duties.revision,
     knowsProxy: true,
     alerts: sources.alerts,

@@ -55,6 +55,7 @@ export function findingsOf(known: Knowledge): Findings {
       (hasQuorum && !isStalled) || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
   );
   const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
+  const isGrowthUnknown = [...reports.values()].every(({ growth }) => growth === undefined);
   const isUnproven =
     hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
   return {
@@ -67,7 +68,7 @@ export function findingsOf(known: Knowledge): Findings {
         ? isUnproven
         : underLeader.has(alert.kind)
           ? !hasQuorum || isStalled
-          : alert.nodeIds.some(isUnheard),
+          : alert.nodeIds.some(isUnheard) || (alert.kind === 'growth' && isGrowthUnknown),
   };
 }
 
@@ -121,6 +122,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
         crashes: vitals.crashes,
         serving,
         store,
+        growth: vitals.growth,
         host,
       },
       absence: null,

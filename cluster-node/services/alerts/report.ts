@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
+import { growthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
 import { type NodeGlance, repeatedCrashesSchema } from '../../shared/contract/calls/sample.ts';
@@ -24,6 +25,7 @@ const vitalsSchema = z.object({
   serving: servingReportSchema.optional(),
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
   certificatesExpireAtUnixMs: z.number().optional(),
+  growth: growthSchema.optional(),
   backups: backupReportSchema.optional(),
   /** What is bad about its host. */
   host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
@@ -67,6 +69,7 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
     inMaintenance: glance.maintenance?.nodeId,
     serving: glance.serving,
     store: glance.store,
+    growth: glance.growth,
     certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
     backups: glance.backups,
     host: host.slice(0, MOST_FINDINGS).map(shortened),

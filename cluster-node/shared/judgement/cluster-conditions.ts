@@ -2,6 +2,7 @@
 import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
 import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
+import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
 import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
@@ -295,6 +296,18 @@ export const warnings = {
         .map(quoted),
     health: 'note',
     says: ['limits a client', 'limited a client'],
+  },
+  // All nodes hold the same database, so this is one finding, for the node that has the least time.
+  quotaFilling: {
+    rule: ofCluster(({ nodes }) => {
+      const [first] = nodes.flatMap(({ report }) => report?.growth?.quota ?? []).sort((a, b) => a.fullInMs - b.fullInMs);
+      return first && said(describeFilling('quota', first), `The database grew by ${describeRate(first)}.`);
+    }),
+    health: 'note',
+    says: ['is growing towards its quota', 'was growing towards its quota'],
+    advice: () => 'Check in the charts whether keys, leases or the history grow. Delete or compact them, or raise the quota.',
+    runbook: 'quota-reached',
+    incident: ['growth', 'warn'],
   },
   clientRevoked: {
     rule: ofCluster(({ nodes }) => {

@@ -7,6 +7,7 @@ import type { PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ConsolePath } from '../contract/clients/client-service.ts';
+import type { Growth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
 
@@ -28,6 +29,7 @@ export interface NodeReport {
   readonly refusals?: readonly PeerRefusal[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
+  readonly growth?: Growth | undefined;
   readonly host?: readonly Omit<HostFinding, 'part'>[] | undefined;
 }
 

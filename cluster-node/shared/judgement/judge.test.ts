@@ -56,6 +56,7 @@ const presenting = (isDue: boolean) =>
       { name: 'shop', address: '10.0.0.9', serial: '1F', expiresAtUnixMs: NOW + 1000, isOfCa: false, isDue },
     ],
   });
+const filling = { bytesPerDay: 5, limitBytes: 100, fullInMs: 9e8, observedMs: 9e8 };
 const lockedOut = (failure: 'expired' | 'revoked') => serving({ lockedOut: [{ client: 'shop at 10.0.0.9', failure }] });
 const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
   backupTrouble: { condition, text: 'It fails.', nextStep: 'Mend it.' },
@@ -144,6 +145,8 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   hostBad: [[{ host: [{ level: 'bad', subject: 'array md0', text: '', nextStep: '' }] }], 'ok Fine.'],
   hostBusy: [third({ isHostBusy: true }), 'ok Fine.'],
   quotaNearlyFull: [[{ store: { bytes: 90, quotaBytes: 100 } }], 'ok Fine.'],
+  diskFilling: [[{ growth: { disk: filling } }], 'ok Fine.'],
+  quotaFilling: [[{ growth: { quota: filling } }], 'ok Fine.'],
   clientsImpaired: [[lockedOut('expired')], 'warn Some clients cannot connect: shop at 10.0.0.9 is locked out.'],
   clientsFail: [
     [serving({ refusal: { reason: 'overloaded', forMs: 1, wasServed: false } })],

@@ -2,6 +2,7 @@
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, FULL_QUOTA_RATIO } from '../contract/common/conditions.ts';
 import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
+import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
 import { involves } from './peer-refusals.ts';
@@ -275,6 +276,18 @@ export const nodeConditions = {
     advice: () => 'Delete keys and compact the history, or raise the quota.',
     runbook: 'quota-reached',
     incident: ['alarm', 'warn'],
+  },
+  diskFilling: {
+    rule: ofNode(({ report }) => {
+      const disk = report?.growth?.disk;
+      return disk && said(describeFilling('disk', disk), `The used space grew by ${describeRate(disk)}.`);
+    }),
+    health: 'note',
+    says: ['is running out of disk space', 'was running out of disk space'],
+    advice: ({ hosts }) => `Find what is growing on ${hosts} and free some space, or move the data to a larger disk.`,
+    remedies: ['showHost', 'moveNode'],
+    runbook: 'disk-full',
+    incident: ['growth', 'warn'],
   },
 } as const satisfies Record<string, Condition>;
 

@@ -99,6 +99,8 @@ const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
   gaps: { record: LASTS },
 });
 
+const filling = { bytesPerDay: 5, limitBytes: 100, fullInMs: 9e8, observedMs: 9e8 };
+
 const examples: Record<ConditionName, Example> = {
   noQuorum: { nodes: [alone, stopped, stopped] },
   noLeader: { nodes: all(electing) },
@@ -164,6 +166,8 @@ const examples: Record<ConditionName, Example> = {
     nodes: [says({ store: { bytes: 95, quotaBytes: 100 } })],
     gaps: { record: LASTS },
   },
+  diskFilling: { nodes: [says({ growth: { disk: filling } })], gaps: { record: LASTS } },
+  quotaFilling: { nodes: [says({ growth: { quota: filling } })], gaps: { record: LASTS } },
   clientsImpaired: lockedOut('expired'),
   clientsFail: lockedOut('expired'),
   faultInjected: {

@@ -122,6 +122,7 @@ export const nodeFigures = {
   transitions: 'sum',
   /** How full the node's fullest control group is, without its page cache. 0: no group has a memory limit. */
   cgroupMemoryRatio: 'max',
+  revision: 'last',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

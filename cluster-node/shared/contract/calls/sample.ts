@@ -10,6 +10,7 @@ import { clientsSampleSchema } from '../clients/client-calls.ts';
 import { devicesSchema } from '../host/devices.ts';
 import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
+import { growthSchema } from '../common/growth.ts';
 import { drivesSchema, hardwareSchema } from '../host/hardware.ts';
 import { siteReportSchema } from '../cluster/leader-site.ts';
 import { turnSchema } from '../services/maintenance.ts';
@@ -134,6 +135,8 @@ const nodeClaimsSchema = z.object({
   residentBytes: nullableCount,
   /** Memory of keys, history and leases, and the size above which puts are refused. Missing for nodes of earlier releases. */
   store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }).optional(),
+  /** Missing for nodes of earlier releases, and in the first seconds after a start. */
+  growth: growthSchema.optional(),
   /** Missing for nodes of earlier releases, which load certificates only when they start. */
   certificates: loadedCertificatesSchema.optional(),
   /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */

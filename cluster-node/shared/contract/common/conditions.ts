@@ -12,6 +12,7 @@ export const incidentKinds = [
   'certificates',
   'backup',
   'host',
+  'growth',
 ] as const;
 export type IncidentKind = (typeof incidentKinds)[number];
 

@@ -44,6 +44,7 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     serving:
       sample.serving ?? earlierReport(stops(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
     store: sample.store,
+    growth: sample.growth,
     host: sample.host?.findings,
   };
 }

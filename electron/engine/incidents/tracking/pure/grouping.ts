@@ -18,9 +18,9 @@ const MOST_REPEATS = 20;
 
 const rankOf = ({ condition }: KeptSymptom) => (condition ? conditionNames.indexOf(condition) : conditionNames.length);
 const endOf = ({ endedAtUnixMs }: KeptSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
-/** What an earlier release has kept stays as it was. Troubles of certificates and backups last whatever else happens. */
+/** What an earlier release has kept stays as it was. Troubles of certificates, backups and growth last whatever else happens. */
 const standsAlone = ({ condition, kind }: KeptSymptom) =>
-  condition === undefined || kind === 'certificates' || kind === 'backup';
+  condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
 
 /** The worst groups come first. */
 export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {

@@ -43,6 +43,10 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sourc
     if (!judged.includes(cluster)) return true;
     if (kind === 'certificates') return cluster.certificatesExpireAtUnixMs === null;
     if (kind === 'backup') return cluster.nodes.every(({ sample }) => sample === null);
+    if (kind === 'growth') {
+      const witnesses = cluster.nodes.filter((node) => hostId === null || node.hostId === hostId);
+      return witnesses.length > 0 && witnesses.every(({ sample }) => sample?.growth === undefined);
+    }
     if (hostId === null) return cluster.quorum.tolerates === null;
     const node = cluster.nodes.find((one) => one.hostId === hostId);
     return node?.condition === 'unknown' && !(kind === 'nodeDown' && node.isVouchedFor);

@@ -19,6 +19,7 @@ import {
   share,
   spaceReasons,
 } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { describeFilling, type Filling } from '../../../../../cluster-node/shared/contract/common/growth.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 
@@ -35,6 +36,8 @@ export interface HostFindings {
   readonly devices?: readonly Devices[] | undefined;
   readonly verdicts: readonly DriveVerdict[];
   readonly foundByNodes?: readonly HostFinding[];
+  /** The nodes that expect their data disk to fill up. */
+  readonly filling?: readonly { readonly node: string; readonly disk: Filling }[];
   /** Keyed by mount point. Empty if forecasts were not computed. */
   readonly forecasts: ReadonlyMap<string, Forecast>;
   readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
@@ -53,6 +56,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
   }
   const reasons = [
     ...sample.disks.flatMap((disk) => diskReasons(disk, findings)),
+    ...growthReasons(findings),
     ...driveReasons(findings),
     ...deviceReasons(findings),
     ...memoryReasons(sample, hardware),
@@ -92,6 +96,16 @@ function deviceReasons({ hardware, devices = [], foundByNodes = [] }: HostFindin
     ...all,
     ...more.filter((one) => !all.some(({ subject }) => subject === one.subject)),
   ]);
+}
+
+function growthReasons({ filling = [] }: HostFindings): HealthReason[] {
+  return filling.map(({ node, disk }) => ({
+    level: 'warn',
+    subject: `data disk of ${node}`,
+    text: describeFilling('disk', disk),
+    nextStep: FREE_SPACE,
+    figure: 'diskSpace',
+  }));
 }
 
 function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): HealthReason[] {

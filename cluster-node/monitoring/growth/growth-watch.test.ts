@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { pack, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
+import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
+import { filePath, lineOf, recorderFolder } from '../recorder/format.ts';
+import { GrowthWatch } from './growth-watch.ts';
+import { HOUR_MS } from './steady-growth.ts';
+
+const stampAt = (hour: number) => ({ unixMs: 1_800_000_000_000 + hour * HOUR_MS, bootId: 'a', uptimeMs: hour * HOUR_MS });
+const sampleAt = (hour: number) => ({
+  storeBytes: 10 * hour,
+  quotaBytes: 2000,
+  diskUsedRatio: 0.002 * hour + 0.5,
+  diskBytes: 10_000,
+  revision: 100 * hour,
+});
+
+/** A node that starts after it has recorded this many hours. */
+async function restartedAfter(hours: number, compaction?: AutoCompaction) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'growth-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const lines = Array.from({ length: hours }, (_, at) =>
+    lineOf(stampAt(at + 1), pack(recordedSampleSchema.parse({ ...sampleAt(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] }))),
+  );
+  mkdirSync(recorderFolder(dataDir));
+  writeFileSync(filePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));
+  const watch = new GrowthWatch(compaction);
+  expect(watch.take(sampleAt(hours), 0)).toBeUndefined();
+  await watch.load(dataDir, 0, stampAt(hours));
+  return watch;
+}
+
+test('warns right after a restart, unless the quota was raised', async () => {
+  expect((await restartedAfter(48)).take(sampleAt(48), 1000)).toMatchObject({
+    quota: { bytesPerDay: 240, fullInMs: 152 * HOUR_MS },
+    disk: { bytesPerDay: 480, fullInMs: 202 * HOUR_MS },
+  });
+  expect((await restartedAfter(48)).take({ ...sampleAt(48), quotaBytes: 9000 }, 1000)?.quota).toBeUndefined();
+});
+
+test('adds the present run to the recorded ones', async () => {
+  const watch = await restartedAfter(20);
+  const found = Array.from({ length: 20 }, (_, hour) => watch.take(sampleAt(21 + hour), hour * HOUR_MS)?.quota);
+  expect([found[10], found[19]?.bytesPerDay]).toEqual([undefined, 240]);
+});
+
+test.for<[AutoCompaction, boolean]>([
+  [{ mode: 'periodic', retentionMs: HOUR_MS }, true],
+  [{ mode: 'periodic', retentionMs: 72 * HOUR_MS }, false],
+  [{ mode: 'revision', revisions: 7200 }, false],
+  [{ mode: 'revision', revisions: 72_000 }, true],
+])('two days of growth under %j: warning %s', async ([compaction, warns]) => {
+  expect((await restartedAfter(48, compaction)).take(sampleAt(48), 1000)?.quota !== undefined).toBe(warns);
+});

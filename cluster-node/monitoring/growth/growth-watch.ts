@@ -1,0 +1,94 @@
+/** Predicts once an hour when the quota and the data disk will be full. Earlier runs come from the flight record. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Measurement } from '../../shared/contract/calls/recording.ts';
+import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
+import type { Growth } from '../../shared/contract/common/growth.ts';
+import { stampNow } from '../recorder/format.ts';
+import { RecordFiles, sampleIn } from '../recorder/record-files.ts';
+import { HOUR_MS, NEEDED_HOURS, steadyGrowth } from './steady-growth.ts';
+
+/** Automatic compaction works in steps, so it keeps up to this many times what it is asked to. */
+const RETAINED_RATIO = 1.1;
+const FIGURES = ['storeBytes', 'diskUsedRatio', 'revision'] as const;
+type Figure = (typeof FIGURES)[number];
+
+export interface GrowthSample extends Pick<Measurement, Figure | 'quotaBytes'> {
+  readonly diskBytes: number | null;
+}
+
+export class GrowthWatch {
+  readonly #compaction: AutoCompaction | undefined;
+  /** The highest value of each hour of the monotonic clock. Hours before its start are negative. */
+  readonly #peaks: Record<Figure, Map<number, number>> = { storeBytes: new Map(), diskUsedRatio: new Map(), revision: new Map() };
+  #judged: { readonly hour: number; readonly knowsDisk: boolean; readonly growth: Growth } | null = null;
+  #isLoaded = false;
+
+  constructor(compaction: AutoCompaction | undefined) {
+    this.#compaction = compaction;
+  }
+
+  /** `nowMs` is monotonic. Rejects with the system's error, and then predicts from the present run alone. */
+  async load(dataDir: string, nowMs: number, now = stampNow()): Promise<void> {
+    try {
+      let count = 0;
+      for await (const line of new RecordFiles(dataDir, { now }).lines('hours', now.unixMs - NEEDED_HOURS * HOUR_MS)) {
+        const sample = sampleIn(line);
+        if (sample) this.#note(sample, Math.floor(nowMs / HOUR_MS) - hoursBetween(sample, now.unixMs));
+        // The node already serves clients.
+        if (++count % 24 === 0) await nextTurn();
+      }
+    } finally {
+      this.#isLoaded = true;
+    }
+  }
+
+  /** Call it for each sample. undefined: the record has not been read yet. */
+  take(sample: GrowthSample, nowMs: number): Growth | undefined {
+    const hour = Math.floor(nowMs / HOUR_MS);
+    const knowsDisk = sample.diskBytes !== null;
+    this.#note(sample, hour);
+    if (this.#isLoaded && (this.#judged?.hour !== hour || this.#judged.knowsDisk !== knowsDisk)) {
+      for (const peaks of Object.values(this.#peaks))
+        for (const old of peaks.keys()) if (old < hour - NEEDED_HOURS) peaks.delete(old);
+      this.#judged = { hour, knowsDisk, growth: this.#predict(sample, hour) };
+    }
+    return this.#judged?.growth;
+  }
+
+  #note(sample: Pick<Measurement, Figure>, hour: number): void {
+    for (const figure of FIGURES) {
+      const [value, peaks] = [sample[figure], this.#peaks[figure]];
+      if (value !== null) peaks.set(hour, Math.max(value, peaks.get(hour) ?? 0));
+    }
+  }
+
+  #predict({ quotaBytes, diskBytes }: GrowthSample, hour: number): Growth {
+    const hoursOf = (figure: Figure, unit: number) =>
+      Array.from({ length: NEEDED_HOURS }, (_, ago) => {
+        const peak = this.#peaks[figure].get(hour - 1 - ago);
+        return peak === undefined ? null : peak * unit;
+      });
+    const retentionMs = RETAINED_RATIO * this.#retentionMs(hour);
+    const { quota, disk } = this.#judged?.growth ?? {};
+    const ofQuota = { limitBytes: quotaBytes ?? Infinity, isWarned: quota !== undefined, retentionMs };
+    const ofDisk = { limitBytes: diskBytes ?? Infinity, isWarned: disk !== undefined };
+    return {
+      quota: steadyGrowth(hoursOf('storeBytes', 1), ofQuota),
+      disk: steadyGrowth(hoursOf('diskUsedRatio', diskBytes ?? 0), ofDisk),
+    };
+  }
+
+  /** A number of revisions is converted at the rate of the last day. 0: no automatic compaction is in sight. */
+  #retentionMs(hour: number): number {
+    const rule = this.#compaction;
+    if (rule === undefined || rule.mode === 'periodic') return rule?.retentionMs ?? 0;
+    const day = [...this.#peaks.revision].filter(([at]) => at < hour && at >= hour - 25).sort(([a], [b]) => a - b);
+    const [[firstHour, first] = [0, 0], [lastHour, last] = [0, 0]] = [day[0], day.at(-1)];
+    return last > first ? (rule.revisions * (lastHour - firstHour) * HOUR_MS) / (last - first) : 0;
+  }
+}
+
+/** Counts whole hours of the wall clock, to which the record's samples are aligned. */
+function hoursBetween({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }, nowUnixMs: number): number {
+  return Math.max(0, Math.floor(nowUnixMs / HOUR_MS) - Math.floor((atUnixMs - spanMs / 2) / HOUR_MS));
+}
