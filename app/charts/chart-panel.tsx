@@ -1,5 +1,6 @@
 /** Charts of one period, with one crosshair. The period is part of the address. */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
+import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { recordingIn } from '../live/bundle.ts';
 import { useFaultPeriods } from '../live/fault-periods.ts';
 import { fleet } from '../live/fleet.ts';
@@ -29,6 +30,7 @@ import { TimeBar } from './time-bar.tsx';
 
 /** The period that is read of a young cluster grows in these steps. */
 const GROWTH_MS = 5 * 60_000;
+const FEW_SAMPLES = 10;
 
 interface ChartPanelProps {
   /** Name of the cluster or host. */
@@ -76,6 +78,7 @@ export function ChartPanel(props: ChartPanelProps) {
             {recording.notice}
           </p>
         )}
+        {inquiry === null && recording && <Resolution recording={recording} />}
         <AboutContext value={about}>
           <ControlsContext value={controls}>
             <EarlierContext value={earlier}>
@@ -92,6 +95,16 @@ export function ChartPanel(props: ChartPanelProps) {
         </AboutContext>
       </section>
     </RecordingContext>
+  );
+}
+
+/** Explains why an old period has few points or none. */
+function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }: { recording: Recording }) {
+  if (resolutionMs <= 1000 || toUnixMs - fromUnixMs > FEW_SAMPLES * resolutionMs) return null;
+  return (
+    <p className="px-3.5 pb-1 text-xs text-dim">
+      At this age, the history has one sample per {formatDuration(resolutionMs)}. Zoom out to see more samples.
+    </p>
   );
 }
 

@@ -94,7 +94,8 @@ function linesOf({ hostId, mountPoints, nodes }: Charted) {
         : lines(diskSubject(hostId, dataDisk), { flushLatencyMs: 'disk flush', writeLatencyMs: 'disk write' })),
     ],
     disks: mountPoints.slice(0, colours.length).flatMap((mountPoint, at) =>
-      lines(diskSubject(hostId, mountPoint), { usedRatio: mountPoint }).map((line) => ({
+      // Flight records fill only the host's own series for the data disk.
+      (at === 0 ? lines(hostId, { diskUsedRatio: mountPoint }) : lines(diskSubject(hostId, mountPoint), { usedRatio: mountPoint })).map((line) => ({
         ...line,
         colour: colours[at] ?? '',
       })),

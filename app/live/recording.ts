@@ -16,6 +16,8 @@ export interface Recording extends Period {
   readonly rows: readonly Row[];
   /** Says what is missing and why. null: nothing. */
   readonly notice: string | null;
+  /** Interval between the stored samples. Missing: a second. */
+  readonly resolutionMs?: number;
   /** It is of the previous period, while the wanted one is being loaded. */
   readonly isOutdated?: boolean;
 }
@@ -116,7 +118,7 @@ async function* answers(
     const period = choice.kind === 'fixed' ? choice : latest(choice.lengthMs);
     const { fromUnixMs, toUnixMs } = period;
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
-    yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice };
+    yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice, resolutionMs: answer.resolutionMs };
     if (choice.kind === 'fixed') return;
     await pause(Math.min(pauseMs, choice.lengthMs / ASKED_PER_PERIOD), signal);
   }
