@@ -17,6 +17,8 @@ export const historyQuestionSchema = z
     /** Where samples are merged, return their mean instead of the minimum and maximum. Not for Prometheus. */
     mean: z.boolean().default(false),
     source: historySourceSchema.default('own'),
+    /** Waits until the period's gaps are filled from the nodes' flight records. For callers that ask only once. */
+    fillsGaps: z.boolean().optional(),
   })
   .refine(({ mean, source }) => !mean || source === 'own', {
     message: "the mean is only available from Synod's own history",

@@ -186,7 +186,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     events: eventHandlers(store),
     health: healthHandlers({ health, hosts }),
     probes: probeHandlers({ ...shared, probes }),
-    history: historyHandlers({ ...shared, historyPath, recordedFaults: (question) => ledger.recorded(question) }),
+    history: historyHandlers({ ...shared, gaps, historyPath, recordedFaults: (question) => ledger.recorded(question) }),
     causes: causeHandlers({ ...judging, postMortems }, () => probes.settle()),
     incidents: incidentHandlers({ ...judging, watch, gaps }),
     bundles: bundleHandlers({ ...judging, watch, gaps }),

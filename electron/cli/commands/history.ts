@@ -48,7 +48,7 @@ export const historyCommands = [
       const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
       if (leftOut !== null) note(`Left out: ${leftOut}.`);
       const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
-      const batch = await client.history.query({ keys, ...period, maxPoints, mean, source });
+      const batch = await client.history.query({ keys, ...period, maxPoints, mean, source, fillsGaps: true });
       if (batch.notice !== null) note(batch.notice);
       printResult(given, batch, () => csv(batch));
     },

@@ -163,6 +163,12 @@ scrape_configs:
       expect(batch.notice).toBeNull();
       expect(batch.series[keys[0] as string]?.at(0) ?? null).toBeNull();
       expect(Math.max(...(batch.series[keys[0] as string] ?? []).map(Number))).toBeGreaterThanOrEqual(20);
+      const trends = ['databaseBytes', 'quotaUsedRatio', 'keys', 'leases', 'watchers', 'residentBytes', 'slowestPeerMs'];
+      const toUnixMs = Date.now();
+      const year = { fromUnixMs: toUnixMs - 365 * 86_400_000, toUnixMs, maxPoints: 600, mean: false };
+      const asked = { ...year, keys: trends.map((metric) => `${nodeId}/${metric}`) };
+      const { series: ofYear } = await prometheusHistory(server, { ...asked, source: 'prometheus' }, () => null);
+      expect(asked.keys.filter((key) => typeof ofYear[key]?.at(-1) !== 'number')).toEqual([]);
       const isFound = async (series: string) => {
         const query = new URLSearchParams({ query: `${series} and on (job) up{job=~".*etcd.*"}` });
         const answer = await fetch(`http://127.0.0.1:${port}/api/v1/query?${query.toString()}`);

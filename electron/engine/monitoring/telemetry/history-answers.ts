@@ -30,7 +30,12 @@ export async function answerHistory(parts: HistoryParts, question: HistoryQuesti
 export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCatalogue> {
   const { history } = parts;
   const filed = (await history.store?.facts().catch(() => null))?.subjects ?? [];
-  const subjects = [...new Set([...filed, ...history.rings.subjects()])].sort();
+  // Their history may still be only in the flight records.
+  const recorded = parts.store
+    .listClusters()
+    .flatMap(({ clusterId }) => parts.store.listMembers(clusterId))
+    .flatMap(({ clusterId, nodeId, hostId }) => [clusterId, nodeId, hostId]);
+  const subjects = [...new Set([...filed, ...recorded, ...history.rings.subjects()])].sort();
   return {
     metrics: subjectKinds.flatMap((kind) =>
       metricsOf(kind).map(([metric, { unit, help }]) => ({ kind, metric, unit, help })),

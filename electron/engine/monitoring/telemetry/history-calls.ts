@@ -1,9 +1,9 @@
 import { implement } from '@orpc/server';
 import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../../contract/history.ts';
+import { type FillingParts, filledAnswer } from './filled-answer.ts';
 import {
   answerHistory,
   exportHistory,
-  type HistoryParts,
   historyCatalogue,
   historyStatus,
   setPrometheus,
@@ -13,7 +13,7 @@ import { liveSeries } from './series.ts';
 
 const os = implement(historyCalls);
 
-export interface HistoryCallParts extends HistoryParts {
+export interface HistoryCallParts extends FillingParts {
   readonly marks: Marks;
   readonly historyPath: string;
   readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
@@ -23,7 +23,7 @@ export function historyHandlers(parts: HistoryCallParts) {
   const { history, historyPath, recordedFaults } = parts;
   return os.router({
     catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
-    query: os.query.handler(({ input }) => answerHistory(parts, input)),
+    query: os.query.handler(({ input }) => input.fillsGaps && input.source === 'own' ? filledAnswer(parts, input) : answerHistory(parts, input)),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
     marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),

@@ -15,9 +15,11 @@ export async function prometheusHistory(
   question: HistoryQuestion,
   addressOf: (hostId: string) => string | null,
 ): Promise<HistoryBatch> {
-  const from = Math.floor(question.fromUnixMs / 1000);
-  const to = Math.max(from, Math.floor(question.toUnixMs / 1000));
-  const stepSeconds = Math.max(1, Math.ceil((to - from) / (question.maxPoints - 1)));
+  const first = Math.floor(question.fromUnixMs / 1000);
+  const to = Math.max(first, Math.floor(question.toUnixMs / 1000));
+  const stepSeconds = Math.max(1, Math.ceil((to - first) / (question.maxPoints - 1)));
+  // The last row is the end of the period. Otherwise a year would lack up to its last 15 hours.
+  const from = first + ((to - first) % stepSeconds);
   const rows = Array.from({ length: Math.floor((to - from) / stepSeconds) + 1 }, (_, row) => from + row * stepSeconds);
   const windowSeconds = Math.max(4 * stepSeconds, SHORTEST_WINDOW_SECONDS);
   const peakSeconds = stepSeconds >= SHORTEST_WINDOW_SECONDS ? stepSeconds : undefined;
