@@ -75,18 +75,27 @@ export class RowLayout {
 
   /** NaN: unknown, or missing in a row of an earlier version. `at` and `rowBytes`: position and length of the row. */
   read(from: DataView, row: { readonly at: number; readonly rowBytes: number }, index: number): number {
+    const value = this.readUnrounded(from, row, index);
+    return this.fields[index]?.bytes === 8 ? value : shortened(value);
+  }
+
+  /** Like `read`, but faster. For values that are stored again. */
+  readUnrounded(from: DataView, row: { readonly at: number; readonly rowBytes: number }, index: number): number {
     const field = this.fields[index];
     if (!field || field.offset + field.bytes > row.rowBytes) return Number.NaN;
     const at = row.at + field.offset;
-    return field.bytes === 8 ? from.getFloat64(at, true) : shortened(from.getFloat32(at, true));
+    return field.bytes === 8 ? from.getFloat64(at, true) : from.getFloat32(at, true);
   }
 }
+
+const POWERS_OF_TEN = Array.from({ length: 16 }, (_, exponent) => 10 ** exponent);
 
 /** Rounds to the digits that four bytes can hold: 0.1 instead of 0.10000000149011612. */
 function shortened(value: number): number {
   if (!Number.isFinite(value) || Number.isInteger(value)) return value;
   // A day's charts read millions of values, and `toPrecision` is slow.
-  const scale = 10 ** (6 - Math.floor(Math.log10(Math.abs(value))));
+  const decimals = 6 - Math.floor(Math.log10(Math.abs(value)));
+  const scale = POWERS_OF_TEN[decimals] ?? 10 ** decimals;
   return Math.round(value * scale) / scale;
 }
 

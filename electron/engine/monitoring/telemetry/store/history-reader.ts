@@ -4,7 +4,7 @@ import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
 import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
 import { hoursOf, storedRows } from './hours.ts';
 import { rowOf } from './packed-second.ts';
-import { readAspect } from './rollup.ts';
+import { aspectsOf } from './rollup.ts';
 import { HOURS, MINUTES, type Tier } from './tiers.ts';
 
 export interface PeriodInSeconds {
@@ -61,11 +61,12 @@ export class HistoryReader {
     for (const [subjectId, wanted] of bySubject) {
       const put = (at: number, bytes: Uint8Array) => {
         const place = 2 * Math.floor((at - first) / tier.stepSeconds);
+        const aspects = aspectsOf(bytes);
         for (const { key, layout, index } of wanted) {
           const column = columns.get(key);
           if (!column || place < 0 || place >= column.length) continue;
-          column[place] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'lowest' });
-          column[place + 1] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'highest' });
+          column[place] = layout.read(aspects.view, mean ? aspects.mean : aspects.lowest, index);
+          column[place + 1] = layout.read(aspects.view, mean ? aspects.mean : aspects.highest, index);
         }
       };
       const period = { subjectId, from: first, to: first + length * tier.stepSeconds - 1 };

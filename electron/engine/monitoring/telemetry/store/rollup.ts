@@ -6,8 +6,6 @@ import type { RowLayout } from '../rings/row-layout.ts';
 
 /** Lowest, highest and mean, in this order. Each has a row. */
 export const ASPECTS = 3;
-export type Aspect = 'lowest' | 'highest' | 'mean';
-const aspectPlaces = { lowest: 0, highest: 1, mean: 2 } as const;
 
 export class Rollup {
   readonly #layout: RowLayout;
@@ -28,22 +26,24 @@ export class Rollup {
   /** Adds the row of one second. */
   add(view: DataView, row: { readonly at: number; readonly rowBytes: number }): void {
     for (let index = 0; index < this.#count.length; index++) {
-      const value = this.#layout.read(view, row, index);
+      const value = this.#layout.readUnrounded(view, row, index);
       this.#take(index, { lowest: value, highest: value, mean: value });
     }
   }
 
   /** Adds a combined row. `indexes`: only these metrics. */
   addCombined(bytes: Uint8Array, indexes: Iterable<number> = this.#count.keys()): void {
-    const rowBytes = bytes.length / ASPECTS;
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    const read = (aspect: Aspect, index: number) =>
-      this.#layout.read(view, { at: aspectPlaces[aspect] * rowBytes, rowBytes }, index);
+    const { view, lowest, highest, mean } = aspectsOf(bytes);
+    const layout = this.#layout;
     for (const index of indexes)
-      this.#take(index, { lowest: read('lowest', index), highest: read('highest', index), mean: read('mean', index) });
+      this.#take(index, {
+        lowest: layout.readUnrounded(view, lowest, index),
+        highest: layout.readUnrounded(view, highest, index),
+        mean: layout.readUnrounded(view, mean, index),
+      });
   }
 
-  #take(index: number, { lowest, highest, mean }: Record<Aspect, number>): void {
+  #take(index: number, { lowest, highest, mean }: { lowest: number; highest: number; mean: number }): void {
     if (Number.isNaN(mean)) return;
     const { names, keepsLowest } = this.#layout.fields[index] ?? {};
     const isFirst = this.#count[index] === 0;
@@ -75,9 +75,13 @@ export class Rollup {
   }
 }
 
-/** Reads one value of a combined row, which an earlier version may have written. */
-export function readAspect(layout: RowLayout, bytes: Uint8Array, at: { index: number; aspect: Aspect }): number {
+/** The three rows within a combined row, which an earlier version may have written. */
+export function aspectsOf(bytes: Uint8Array) {
   const rowBytes = bytes.length / ASPECTS;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  return layout.read(view, { at: aspectPlaces[at.aspect] * rowBytes, rowBytes }, at.index);
+  return {
+    view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+    lowest: { at: 0, rowBytes },
+    highest: { at: rowBytes, rowBytes },
+    mean: { at: 2 * rowBytes, rowBytes },
+  };
 }
