@@ -95,7 +95,10 @@ function linesOf({ hostId, mountPoints, nodes }: Charted) {
     ],
     disks: mountPoints.slice(0, colours.length).flatMap((mountPoint, at) =>
       // Flight records fill only the host's own series for the data disk.
-      (at === 0 ? lines(hostId, { diskUsedRatio: mountPoint }) : lines(diskSubject(hostId, mountPoint), { usedRatio: mountPoint })).map((line) => ({
+      (at === 0
+        ? lines(hostId, { diskUsedRatio: mountPoint })
+        : lines(diskSubject(hostId, mountPoint), { usedRatio: mountPoint })
+      ).map((line) => ({
         ...line,
         colour: colours[at] ?? '',
       })),

@@ -32,6 +32,9 @@ const full = (value: number, word: string) => ({
   max: 1,
   limit: { value, text: `${word} from ${formatPercent(value)}` },
 });
+/** In a year's chart, the growth of the last week must not be cut off as a spike. */
+const size = { ...bytes, showsSpikes: true };
+const amount = { ...count, showsSpikes: true };
 const slots = { ...count, unit: 'slots', format: formatCount, isCounter: true };
 
 export const metricLooks = {
@@ -42,7 +45,7 @@ export const metricLooks = {
   clientReceiveBytesPerSecond: { ...traffic, title: 'Received' },
   clientSendBytesPerSecond: { ...traffic, title: 'Sent' },
   connections: { ...count, title: 'Connections', unit: 'open' },
-  watchers: { ...count, title: 'Watchers', unit: 'open' },
+  watchers: { ...amount, title: 'Watchers', unit: 'open' },
   pendingRequests: { ...count, title: 'Waiting requests', unit: 'count', saysUnit: true },
   writesPerSecond: { ...rate, title: 'Writes' },
   commitP99Ms: {
@@ -58,12 +61,12 @@ export const metricLooks = {
     title: 'Disk sync',
     limit: { value: SLOW_SYNC_MS, text: `slow from a median of ${SLOW_SYNC_MS} ms` },
   },
-  databaseBytes: { ...bytes, title: 'Database size' },
+  databaseBytes: { ...size, title: 'Database size' },
   quotaUsedRatio: { ...full(FULL_QUOTA_RATIO, 'warning'), title: 'Quota used' },
-  keys: { ...count, title: 'Keys', unit: 'count', saysUnit: true },
-  leases: { ...count, title: 'Leases', unit: 'count', saysUnit: true },
-  dataBytes: { ...bytes, title: 'Data folder' },
-  residentBytes: { ...bytes, title: 'Memory of the node' },
+  keys: { ...amount, title: 'Keys', unit: 'count', saysUnit: true },
+  leases: { ...amount, title: 'Leases', unit: 'count', saysUnit: true },
+  dataBytes: { ...size, title: 'Data folder' },
+  residentBytes: { ...size, title: 'Memory of the node' },
   eventLoopLagMs: { ...p99, title: 'Pauses of the node' },
   cpuRatio: { ...full(BUSY_CPU_RATIO, 'busy'), title: 'Host CPU' },
   memoryUsedRatio: { ...full(FULL_MEMORY_RATIO, 'warning'), title: 'Memory' },

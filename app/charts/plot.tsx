@@ -44,6 +44,7 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
       {!isMeasured && gaps.length === 0 && (
         <span className={cn(label, 'top-1/2 left-1/2 -translate-1/2')}>nothing to measure</span>
       )}
+      <PlotLines chart={chart} />
       {limit && isMeasured && (
         <div
           data-testid="limit"
@@ -56,7 +57,6 @@ export const Plot = memo(function Plot({ chart }: { chart: Chart }) {
           </span>
         </div>
       )}
-      <PlotLines chart={chart} />
       {spike && (
         <span
           className={cn(label, 'font-medium text-text', limit && spikeAt < 40 && 'top-4')}

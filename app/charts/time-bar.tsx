@@ -62,7 +62,7 @@ export const TimeBar = memo(function TimeBar(props: {
   const zoom = (factor: number) =>
     move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
   return (
-    <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 px-3.5 pt-1.5 pb-1">
+    <div className="flex flex-wrap items-center gap-x-2 gap-y-1.5 px-3.5 pt-1.5 pb-1">
       <h2 className="sr-only">Over time</h2>
       {!inquiry?.bundle && (
         <Segmented

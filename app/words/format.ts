@@ -15,7 +15,8 @@ export function formatCount(count: number): string {
 export function formatCompact(count: number): string {
   if (Math.abs(count) < 10_000) return formatCount(count);
   if (Math.abs(count) < 1_000_000) return `${counts.format(count / 1000)} k`;
-  return `${(count / 1_000_000).toFixed(1)} M`;
+  if (Math.abs(count) < 1e9) return `${(count / 1e6).toFixed(Math.abs(count) < 1e8 ? 1 : 0)} M`;
+  return `${(count / 1e9).toFixed(1)} G`;
 }
 
 /** Milliseconds without the unit, with about two significant digits: 0.42, 3.9, 212. */

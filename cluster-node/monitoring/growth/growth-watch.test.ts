@@ -8,7 +8,11 @@ import { filePath, lineOf, recorderFolder } from '../recorder/format.ts';
 import { GrowthWatch } from './growth-watch.ts';
 import { HOUR_MS } from './steady-growth.ts';
 
-const stampAt = (hour: number) => ({ unixMs: 1_800_000_000_000 + hour * HOUR_MS, bootId: 'a', uptimeMs: hour * HOUR_MS });
+const stampAt = (hour: number) => ({
+  unixMs: 1_800_000_000_000 + hour * HOUR_MS,
+  bootId: 'a',
+  uptimeMs: hour * HOUR_MS,
+});
 const sampleAt = (hour: number) => ({
   storeBytes: 10 * hour,
   quotaBytes: 2000,
@@ -22,7 +26,10 @@ async function restartedAfter(hours: number, compaction?: AutoCompaction) {
   const dataDir = mkdtempSync(join(tmpdir(), 'growth-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const lines = Array.from({ length: hours }, (_, at) =>
-    lineOf(stampAt(at + 1), pack(recordedSampleSchema.parse({ ...sampleAt(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] }))),
+    lineOf(
+      stampAt(at + 1),
+      pack(recordedSampleSchema.parse({ ...sampleAt(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
+    ),
   );
   mkdirSync(recorderFolder(dataDir));
   writeFileSync(filePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));

@@ -19,7 +19,11 @@ export interface GrowthSample extends Pick<Measurement, Figure | 'quotaBytes'> {
 export class GrowthWatch {
   readonly #compaction: AutoCompaction | undefined;
   /** The highest value of each hour of the monotonic clock. Hours before its start are negative. */
-  readonly #peaks: Record<Figure, Map<number, number>> = { storeBytes: new Map(), diskUsedRatio: new Map(), revision: new Map() };
+  readonly #peaks: Record<Figure, Map<number, number>> = {
+    storeBytes: new Map(),
+    diskUsedRatio: new Map(),
+    revision: new Map(),
+  };
   #judged: { readonly hour: number; readonly knowsDisk: boolean; readonly growth: Growth } | null = null;
   #isLoaded = false;
 

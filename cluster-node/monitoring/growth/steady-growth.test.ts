@@ -15,7 +15,8 @@ function predictAt(day: number, curve: Curve, { retentionDays = 0, isWarned = fa
 }
 
 /** Every seventh hour, which meets every phase of a day. */
-const daysFrom = (from: number, to: number) => Array.from({ length: ((to - from) * 24) / 7 }, (_, at) => from + (7 * at) / 24);
+const daysFrom = (from: number, to: number) =>
+  Array.from({ length: ((to - from) * 24) / 7 }, (_, at) => from + (7 * at) / 24);
 
 test.for<[string, Curve, number?]>([
   ['a daily compaction', (day) => 100 + tooth(day, 1, 800), 1.5],

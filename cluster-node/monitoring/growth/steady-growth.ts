@@ -58,7 +58,12 @@ function growthIn(hours: readonly (number | null)[], segmentHours: number, limit
   if (isRetained && rising * segmentMs + fullInMs > retentionMs) return undefined;
   const floors = Array.from({ length: Math.ceil(FALLS_REMEMBERED_HOURS / segmentHours) + 1 }, (_, at) => floorOf(at));
   if (floorOf(0) - floorOf(rising - 1) <= 2 * largestFall(floors.filter(Number.isFinite))) return undefined;
-  return { bytesPerDay: Math.round((24 * step) / segmentHours), limitBytes, fullInMs: Math.round(fullInMs), observedMs };
+  return {
+    bytesPerDay: Math.round((24 * step) / segmentHours),
+    limitBytes,
+    fullInMs: Math.round(fullInMs),
+    observedMs,
+  };
 }
 
 /** The known values of a segment. Empty unless more than half are known. */

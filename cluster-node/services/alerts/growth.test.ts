@@ -12,5 +12,5 @@ test('a growing database is one alert for the cluster, also across a restart of 
     await site.run(60);
   }
   expect(site.told()).toEqual(['beginning quotaFilling', 'end quotaFilling']);
-  expect(site.messages[0]?.notices[0]?.alert.text).toMatch(/64.* MiB per day for 3 d.* full in about 9 d/);
+  expect(site.messages[0]?.notices[0]?.alert.text).toMatch(/64.* MiB per day for at least 3 d.* full in about 9 d/);
 });

@@ -300,12 +300,15 @@ export const warnings = {
   // All nodes hold the same database, so this is one finding, for the node that has the least time.
   quotaFilling: {
     rule: ofCluster(({ nodes }) => {
-      const [first] = nodes.flatMap(({ report }) => report?.growth?.quota ?? []).sort((a, b) => a.fullInMs - b.fullInMs);
+      const [first] = nodes
+        .flatMap(({ report }) => report?.growth?.quota ?? [])
+        .sort((a, b) => a.fullInMs - b.fullInMs);
       return first && said(describeFilling('quota', first), `The database grew by ${describeRate(first)}.`);
     }),
     health: 'note',
     says: ['is growing towards its quota', 'was growing towards its quota'],
-    advice: () => 'Check in the charts whether keys, leases or the history grow. Delete or compact them, or raise the quota.',
+    advice: () =>
+      'Check in the charts whether keys, leases or the history grow. Delete or compact them, or raise the quota.',
     runbook: 'quota-reached',
     incident: ['growth', 'warn'],
   },

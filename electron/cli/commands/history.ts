@@ -11,6 +11,8 @@ import { keptPeriodOf, periodOf, periodOptions, wholeNumber } from '../options.t
 import { printData } from '../output.ts';
 import { grid, table } from '../table.ts';
 
+const QUIET_MS = 3000;
+
 export const historyCommands = [
   command('audit', {
     about: 'list who changed what, when and why; --json adds every step and command',
@@ -48,7 +50,10 @@ export const historyCommands = [
       const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
       if (leftOut !== null) note(`Left out: ${leftOut}.`);
       const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
-      const batch = await client.history.query({ keys, ...period, maxPoints, mean, source, fillsGaps: true });
+      const slow = setTimeout(() => source === 'own' && note("Reading the nodes' flight records…"), QUIET_MS);
+      const batch = await client.history
+        .query({ keys, ...period, maxPoints, mean, source, fillsGaps: true })
+        .finally(() => clearTimeout(slow));
       if (batch.notice !== null) note(batch.notice);
       printResult(given, batch, () => csv(batch));
     },

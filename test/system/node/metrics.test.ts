@@ -163,7 +163,15 @@ scrape_configs:
       expect(batch.notice).toBeNull();
       expect(batch.series[keys[0] as string]?.at(0) ?? null).toBeNull();
       expect(Math.max(...(batch.series[keys[0] as string] ?? []).map(Number))).toBeGreaterThanOrEqual(20);
-      const trends = ['databaseBytes', 'quotaUsedRatio', 'keys', 'leases', 'watchers', 'residentBytes', 'slowestPeerMs'];
+      const trends = [
+        'databaseBytes',
+        'quotaUsedRatio',
+        'keys',
+        'leases',
+        'watchers',
+        'residentBytes',
+        'slowestPeerMs',
+      ];
       const toUnixMs = Date.now();
       const year = { fromUnixMs: toUnixMs - 365 * 86_400_000, toUnixMs, maxPoints: 600, mean: false };
       const asked = { ...year, keys: trends.map((metric) => `${nodeId}/${metric}`) };

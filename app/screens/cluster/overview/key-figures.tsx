@@ -1,4 +1,5 @@
 /** The five figures of a cluster. Each answers another question, so no two can contradict each other. */
+import { describeTimeLeft } from '../../../../cluster-node/shared/contract/common/growth.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
@@ -50,15 +51,20 @@ function Quota({ cluster, href }: FigureProps) {
   });
   const [fullest] = uses.sort((a, b) => a.quotaBytes - b.quotaBytes);
   const tone = cluster.diagnoses?.find(({ kind }) => kind === 'quotaReached')?.level;
+  const [filling] = cluster.nodes
+    .flatMap(({ sample }) => sample?.growth?.quota ?? [])
+    .sort((a, b) => a.fullInMs - b.fullInMs);
   return (
     <KeyFigure
       term="Quota used"
       href={href}
-      tone={tone}
+      tone={tone ?? (filling && 'warn')}
       note={
-        fullest
-          ? `of ${fullest.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(fullest.quotaBytes)}`
-          : ''
+        filling && !tone
+          ? `· ${describeTimeLeft(filling)}`
+          : fullest
+            ? `of ${fullest.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(fullest.quotaBytes)}`
+            : ''
       }
     >
       {fullest === undefined ? null : formatPercent(fullest.ratio)}

@@ -18,14 +18,18 @@ export type Filling = z.infer<typeof fillingSchema>;
 export const growthSchema = z.object({ quota: fillingSchema.optional(), disk: fillingSchema.optional() });
 export type Growth = z.infer<typeof growthSchema>;
 
-/** "40 MiB per day for 3 d". */
+/** "40 MiB per day for at least 3 d". */
 export function describeRate({ bytesPerDay, observedMs }: Filling): string {
-  return `${formatBytes(bytesPerDay)} per day for ${formatDuration(observedMs)}`;
+  return `${formatBytes(bytesPerDay)} per day for at least ${formatDuration(observedMs)}`;
+}
+
+/** "full in about 9 d". */
+export function describeTimeLeft({ fullInMs }: Filling): string {
+  return `full in about ${formatDuration(roughly(Math.max(3_600_000, fullInMs)))}`;
 }
 
 export function describeFilling(what: keyof Growth, filling: Filling): string {
-  const left = formatDuration(roughly(Math.max(3_600_000, filling.fullInMs)));
   const subject = what === 'quota' ? 'The database' : 'The used space';
   const limit = `the ${what} of ${formatBytes(filling.limitBytes)}`;
-  return `${subject} has grown by ${describeRate(filling)}. At this rate, ${limit} will be full in about ${left}.`;
+  return `${subject} has grown by ${describeRate(filling)}. At this rate, ${limit} will be ${describeTimeLeft(filling)}.`;
 }

@@ -171,9 +171,9 @@ export class HostHealths {
       verdicts: (drives?.found ?? []).map((drive) => judgeDrive(drive, this.#baselineOf(hostId, drive))),
       forecasts,
       filling: syncs.flatMap(({ nodeId, node }) => {
- const disk = this.#sampleOf(nodeId)?.growth?.disk;
- return disk ? { node, disk } : [];
- }),
+        const disk = this.#sampleOf(nodeId)?.growth?.disk;
+        return disk ? { node, disk } : [];
+      }),
       foundByNodes: syncs.flatMap(({ nodeId }) => this.#reportOf(nodeId)?.findings ?? []),
       syncs: syncs.map(({ node, level, text }) => ({ node, verdict: { level, text } })),
     };

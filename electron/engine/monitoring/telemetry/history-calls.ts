@@ -1,13 +1,7 @@
 import { implement } from '@orpc/server';
 import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../../contract/history.ts';
 import { type FillingParts, filledAnswer } from './filled-answer.ts';
-import {
-  answerHistory,
-  exportHistory,
-  historyCatalogue,
-  historyStatus,
-  setPrometheus,
-} from './history-answers.ts';
+import { answerHistory, exportHistory, historyCatalogue, historyStatus, setPrometheus } from './history-answers.ts';
 import type { Marks } from './marks.ts';
 import { liveSeries } from './series.ts';
 
@@ -23,7 +17,9 @@ export function historyHandlers(parts: HistoryCallParts) {
   const { history, historyPath, recordedFaults } = parts;
   return os.router({
     catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
-    query: os.query.handler(({ input }) => input.fillsGaps && input.source === 'own' ? filledAnswer(parts, input) : answerHistory(parts, input)),
+    query: os.query.handler(({ input }) =>
+      input.fillsGaps && input.source === 'own' ? filledAnswer(parts, input) : answerHistory(parts, input),
+    ),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
     marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),

@@ -23,9 +23,10 @@ const Z = 1.96;
 export function forecastFull(points: readonly UsePoint[]): Forecast {
   const known = points.flatMap(({ atUnixMs, value }) => (value === null ? [] : [{ atUnixMs, value }]));
   const [first, last] = [known[0], known.at(-1)];
-  if (!first || !last || known.length < FEWEST_POINTS) return none('it was not observed for long enough');
+  if (!first || !last || known.length < FEWEST_POINTS)
+    return none('it was not observed for long enough by this console');
   const observedMs = last.atUnixMs - first.atUnixMs;
-  if (observedMs < SHORTEST_MS) return none('it was not observed for long enough');
+  if (observedMs < SHORTEST_MS) return none('it was not observed for long enough by this console');
   if (last.value >= 1) return none('it is full');
   const thinned = thin(known);
   const slope = slopeOf(thinned);

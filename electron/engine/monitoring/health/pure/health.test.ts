@@ -47,7 +47,7 @@ describe('when a disk will be full', () => {
     [
       'of which little is known',
       (at: number) => (at < 10 ? 0.5 + at * 0.01 : null),
-      /^it was not observed for long enough$/,
+      /^it was not observed for long enough by this console$/,
     ],
   ])('is not foretold of one %s', (_, value, why) => {
     expect(forecastFull(points(600, value))).toEqual({ kind: 'none', why: expect.stringMatching(why) as string });
