@@ -273,6 +273,11 @@ export class KeyValueMachine {
     };
   }
 
+  /** Only for a copy that reads the archived history. A node changes its store through the log alone. */
+  get offlineStore(): Store {
+    return this.#store;
+  }
+
   /** Only for the seed of a restored cluster, identically on all founding members: see `Store.raiseRevision`. */
   raiseRevision(by: number): void {
     this.#store.raiseRevision(by);

@@ -272,6 +272,16 @@ export class Store {
     return this.#sweeper.step(horizon, maxVersions);
   }
 
+  /** For an offline copy without open views: see `Sweeper.sweepAll`. `upTo` must be compacted. */
+  sweepAll(upTo: number, isSpared: ((key: KeyText) => boolean) | null): void {
+    this.#sweeper.sweepAll(upTo, isSpared);
+  }
+
+  /** Makes compacted versions that were never swept readable again. The store can then no longer execute its log. */
+  reopenHistory(from: number): void {
+    this.#compactedUpTo = from;
+  }
+
   /** Only between transactions, or in a pause of one. Then `hash` and `storedBytes` include its changes so far. */
   openView(): StoreView {
     const reader = this.versions.slabs.openReader();

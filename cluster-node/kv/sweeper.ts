@@ -41,6 +41,7 @@ export class Sweeper {
   #place: Cursor | null = null;
   /** Versions that the present step may still examine. */
   #left = 0;
+  #isSpared: ((key: KeyText) => boolean) | null = null;
 
   constructor(keys: OrderedMap<VersionRef>, store: { versions: Versions; byRevision: RevisionIndex; stamps: Stamps }) {
     this.#index = store.byRevision;
@@ -63,12 +64,22 @@ export class Sweeper {
     return this.#pass !== 'none' || this.#beginNext(horizon);
   }
 
+  /** Sweeps in one go. With `isSpared`, those keys keep all their versions, and all stamps are kept. */
+  sweepAll(horizon: number, isSpared: ((key: KeyText) => boolean) | null): void {
+    this.#isSpared = isSpared;
+    this.#sweptUpTo = -1;
+    this.step(horizon, Infinity);
+    this.#isSpared = null;
+  }
+
   /** False: there is nothing to do now. */
   #beginNext(horizon: number): boolean {
     if (horizon > this.#sweptUpTo) {
       this.#sweptUpTo = horizon;
-      this.#index.dropBefore(horizon);
-      this.#trim = this.#stamps.beginTrim(horizon);
+      if (this.#isSpared === null) {
+        this.#index.dropBefore(horizon);
+        this.#trim = this.#stamps.beginTrim(horizon);
+      }
       this.#begin('dropping');
     } else if (this.#hasMoved && !this.#versions.slabs.isHeldBack) {
       this.#hasMoved = false;
@@ -102,6 +113,7 @@ export class Sweeper {
 
   /** Like `#move`, returns the key's next version, or null after its last. */
   #drop(place: Cursor): Cursor | null {
+    if (this.#isSpared?.(place.key)) return null;
     const { newer, version } = place;
     const versions = this.#versions;
     const previous = versions.previous(version);

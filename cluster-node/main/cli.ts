@@ -48,6 +48,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return forEngine(command, async () => (await import('../programs/inspect/salvage/command.ts')).runSalvage(rest));
     case 'replay':
       return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runReplay());
+    case 'history':
+      return forEngine(command, async () => (await import('../programs/inspect/replay/command.ts')).runHistory());
     case 'version':
     case '--version':
       process.stdout.write(`${VERSION}\n`);

@@ -46,9 +46,12 @@ export async function s3LoginOf(given: Values<typeof s3Options>): Promise<S3Logi
   return parsed(s3LoginSchema, parts, 'the login for S3');
 }
 
+export async function identityOf({ identity }: { readonly identity?: string }): Promise<string | undefined> {
+  return identity === undefined ? undefined : await readSecretFile(identity, '--identity');
+}
+
 export async function secretsOf(given: Values<typeof sourceOptions>) {
-  const identity = given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity');
-  return { identity, login: await s3LoginOf(given) };
+  return { identity: await identityOf(given), login: await s3LoginOf(given) };
 }
 
 /** A path on this computer becomes absolute. What exists here counts first. */

@@ -1,4 +1,4 @@
-/** Who changed which keys, and when: the history by revision, as far as it is not compacted. */
+/** Who changed which keys, and when: the history by revision. */
 import * as z from 'zod';
 import { inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
@@ -9,10 +9,14 @@ import {
 } from '../../cluster-node/shared/contract/clients/key-changes.ts';
 import { authorName, type Stamp } from '../../cluster-node/shared/contract/clients/stamp.ts';
 import { call } from './call.ts';
-import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
+import { patternsSchema, prefixSchema, readingSchema, readSchema, revisionSchema, unreadSchema } from './kv.ts';
 
 const sourceSchema = readingSchema.omit({ revision: true });
-const filteredSchema = sourceSchema.extend({ ...changeFilterSchema.shape, prefix: prefixSchema });
+const filteredSchema = sourceSchema.extend({
+  ...changeFilterSchema.shape,
+  prefix: prefixSchema,
+  match: patternsSchema.optional(),
+});
 
 /** `upTo` null: from the newest on. Otherwise `next` of the page before. */
 const changesRequestSchema = filteredSchema.extend({
@@ -22,7 +26,10 @@ const changesRequestSchema = filteredSchema.extend({
 export type ChangesRequest = z.infer<typeof changesRequestSchema>;
 
 /** Newest first. Keys are in the form of `keyText`. */
-const changeListSchema = readSchema.extend(inspections.Changes.answer.omit({ revision: true }).shape);
+const changeListSchema = readSchema.extend({
+  ...inspections.Changes.answer.omit({ revision: true, appliesPatterns: true }).shape,
+  unread: unreadSchema.optional(),
+});
 export type ChangeList = z.infer<typeof changeListSchema>;
 
 const activityRequestSchema = filteredSchema.extend({ bucketMs: z.number().int().min(1) });
@@ -33,6 +40,7 @@ const activitySchema = readSchema.extend({
   buckets: z.array(bucketSchema),
   /** The change that deleted the most keys. null: none deleted any. */
   largest: listedChangeSchema.nullable(),
+  unread: unreadSchema.optional(),
 });
 export type Activity = z.infer<typeof activitySchema>;
 
@@ -44,8 +52,13 @@ export const changeListCalls = {
   activity: call.input(activityRequestSchema).output(activitySchema),
   /** The revision that the cluster had at a time. Fails with `noSuchRevision` if that is not known. */
   revisionAt: call.input(momentSchema).output(readSchema),
+  /** How far the archived log is loaded for a call that is waiting for it. null: none is. */
+  archiveProgress: call
+    .input(sourceSchema.pick({ clusterId: true }))
+    .output(z.object({ text: z.string(), fraction: z.number().nullable() }).nullable()),
 };
 
+export const NONE_IN_THE_REST = 'Nothing matches in the history that could be read.';
 export const NOT_RECORDED = 'not recorded';
 
 /** "1 key", "3,000 keys". */

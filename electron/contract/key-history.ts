@@ -1,15 +1,28 @@
-/** The versions of a key, as far as the history is not compacted. */
+/** The versions of a key. */
 import * as z from 'zod';
 import { keyVersionSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
-import { changeSchema, keyChangedSchema, keySchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
+import {
+  archiveAccessSchema,
+  changeSchema,
+  keyChangedSchema,
+  keySchema,
+  readingSchema,
+  readSchema,
+  revisionSchema,
+  unreadSchema,
+} from './kv.ts';
 
 /** With a `revision`: the versions up to that one. */
 const versionsRequestSchema = readingSchema.extend({ key: keySchema, limit: z.number().int().min(1).max(1000) });
 export type KeyVersionsRequest = z.infer<typeof versionsRequestSchema>;
 
 /** Newest first. */
-const keyVersionsSchema = readSchema.extend({ versions: z.array(keyVersionSchema), hasMore: z.boolean() });
+const keyVersionsSchema = readSchema.extend({
+  versions: z.array(keyVersionSchema),
+  hasMore: z.boolean(),
+  unread: unreadSchema.optional(),
+});
 export type KeyVersions = z.infer<typeof keyVersionsSchema>;
 
 /** A key that does not exist at one of the revisions has no lines there. If at neither, the call fails. */
@@ -43,6 +56,7 @@ const keyRestoreSchema = changeSchema.extend({
   revision: revisionSchema,
   /** `modRevision` that the operator saw. 0: the key is deleted. */
   seenRevision: z.number().int().min(0),
+  archive: archiveAccessSchema.optional(),
 });
 export type KeyRestore = z.infer<typeof keyRestoreSchema>;
 

@@ -13,7 +13,7 @@ import {
 import { spansSchema } from '../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { call } from './call.ts';
 import { keyCount } from './change-list.ts';
-import { changeSchema, prefixSchema, revisionSchema } from './kv.ts';
+import { archiveAccessSchema, changeSchema, patternsSchema, prefixSchema, revisionSchema } from './kv.ts';
 import { clusterIdSchema } from './model.ts';
 import { previewSchema } from './preview.ts';
 
@@ -23,6 +23,9 @@ const undoQuestionSchema = z.object({
   clusterId: clusterIdSchema,
   /** Only keys below it are touched. */
   prefix: prefixSchema,
+  /** Globs. If there are any, only keys that match one of them are touched. */
+  match: patternsSchema.optional(),
+  archive: archiveAccessSchema.optional(),
   target: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('revisions'), spans: spansSchema.min(1) }),
     /** The changes after this time that match, up to `seen`. */
@@ -39,6 +42,8 @@ export type UndoQuestion = z.infer<typeof undoQuestionSchema>;
 const undoPlanSchema = z.object({
   title: z.string().max(10_000),
   prefix: prefixSchema,
+  match: patternsSchema.optional(),
+  hidesTestKeys: z.boolean().optional(),
   spans: spansSchema,
   seen: revisionSchema,
   /** The number of keys that the preview found to write. */
@@ -56,6 +61,10 @@ const undoPreviewSchema = previewSchema.extend({
   change: listedChangeSchema.nullable(),
   /** This console ran an undo after the target's time, which may now be taken back too. */
   coversUndo: z.boolean(),
+  /** The authors of the changes that were selected by author or as deletions. */
+  authors: z.array(z.object({ name: z.string(), changes: count })).optional(),
+  /** Sentences on what was selected, and where it was read. */
+  notes: z.array(z.string()).optional(),
 });
 export type UndoPreview = z.infer<typeof undoPreviewSchema>;
 
@@ -80,7 +89,9 @@ const undoProgressSchema = z.object({
 });
 export type UndoProgress = z.infer<typeof undoProgressSchema>;
 
-const undoOrderSchema = changeSchema.omit({ key: true }).extend({ plan: undoPlanSchema });
+const undoOrderSchema = changeSchema
+  .omit({ key: true })
+  .extend({ plan: undoPlanSchema, archive: archiveAccessSchema.optional() });
 export type UndoOrder = z.infer<typeof undoOrderSchema>;
 /** `before`: the answer to the step before. null: this is the first. */
 const undoStepSchema = undoOrderSchema.extend({ before: undoProgressSchema.nullable() });

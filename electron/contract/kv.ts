@@ -1,6 +1,7 @@
 /** Reading a cluster's keys, and changing them only if they are still as the operator saw them. */
 import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
+import { MAX_PATTERNS, patternProblem } from '../../cluster-node/shared/contract/clients/key-selection.ts';
 import { call } from './call.ts';
 import { keyBytes } from './key-text.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
@@ -17,13 +18,33 @@ export const prefixSchema = z
   .refine((text) => keyBytes(text) !== null, String.raw`write a backslash as \\ and a byte as \x with two hex digits`);
 export const keySchema = prefixSchema.min(1, 'give a key of at least one character');
 
+export const patternsSchema = z
+  .array(prefixSchema.refine((pattern) => patternProblem(pattern) === null, 'give a valid glob'))
+  .max(MAX_PATTERNS);
+
+/** Lets a call read compacted history from the archived log. `identity`: the text of age's file of secret keys. */
+export const archiveAccessSchema = z.object({ identity: z.string().max(65_536).optional() });
+export type ArchiveAccess = z.infer<typeof archiveAccessSchema>;
+/** Replaces the node's name in an answer from the archived log. */
+export const ARCHIVE_SOURCE = 'archive';
+
+/** The parts of the history that a list does not cover. */
+export const unreadSchema = z.object({
+  reasons: z.array(z.string()),
+  /** The archived log may have changes up to this revision, but the call did not allow reading it. */
+  archivedUpTo: z.number().optional(),
+  needsIdentity: z.boolean().optional(),
+});
+export type Unread = z.infer<typeof unreadSchema>;
+
 export const revisionSchema = z.number().int().min(1);
 export const readingSchema = z.object({
   clusterId: clusterIdSchema,
   /** null: everything acknowledged so far, which takes a majority. A node: that node's own state, which may be old. */
   asKnownBy: nodeIdSchema.nullable(),
-  /** An earlier revision that is not compacted yet. null: the present one. */
+  /** An earlier revision. null: the present one. */
   revision: revisionSchema.nullable(),
+  archive: archiveAccessSchema.optional(),
 });
 /** The node that answered, and the revision that was read. */
 export const readSchema = z.object({ nodeId: nodeIdSchema, node: nameSchema, revision: revisionSchema });

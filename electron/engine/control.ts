@@ -23,6 +23,7 @@ import type { ApplyContext } from './changes/install/host/context.ts';
 import { Runtimes } from './changes/install/host/runtimes.ts';
 import { Seeds } from './changes/install/host/seeds.ts';
 import { Shipping } from './changes/install/host/shipped-files.ts';
+import { Archives, archiveParts } from './changes/kv/archive/archives.ts';
 import { disarmAlarms } from './changes/kv/disarm.ts';
 import { nodesOfClusters } from './changes/kv/nodes-to-ask.ts';
 import { maintenanceHandlers } from './changes/maintenance/maintenance-calls.ts';
@@ -114,6 +115,7 @@ export function composeControl(outside: Outside) {
   recallReturningHosts(shared);
   const scheduled = { ...shared, dutiesOf: (clusterId: string) => storedDuties(shared, clusterId) };
   const fetched = new Fetched(scheduled, folder.file('fetched'));
+  const archives = new Archives(archiveParts({ ...scheduled, fetched }));
   const commands = new CommandFaults(shared);
   const faults = { agents, ledger, commands, observations, clock, observed };
   const data = { nodesFor: nodesOfClusters(shared), audit };
@@ -168,5 +170,5 @@ export function composeControl(outside: Outside) {
       stopHolding();
     };
   };
-  return { handlers, start, shared, changing, data, faults, fleet, formerWatch, health, fetched };
+  return { handlers, start, shared, changing, data, faults, fleet, formerWatch, health, fetched, archives };
 }

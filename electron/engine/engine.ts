@@ -178,7 +178,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       ...preflightHandlers(shared),
     },
     prompts: promptHandlers(prompts),
-    kv: kvHandlers(data),
+    kv: kvHandlers(data, control.archives),
     leases: leaseHandlers(data),
     access: accessHandlers({ ...shared, ...data }),
     cas: caHandlers(shared),
@@ -220,6 +220,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       await agents.close();
       hosts.close();
       await ended;
+      await control.archives.close();
       control.fetched.clear();
       await history.store?.close();
       store.close();

@@ -12,11 +12,9 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { formatCount, formatDateTime } from '../../words/format.ts';
 import { type FolderSeen, FolderView, Line, useFolder } from './folder-view.tsx';
-import { IdentityField, PlaceFields, usePlace } from './place-fields.tsx';
+import { IdentityField, isWholeIdentity, PlaceFields, usePlace } from './place-fields.tsx';
 
 type Picked = Omit<FetchRequest, 'identity'>;
-
-const WHOLE_KEY = /AGE-SECRET-KEY-[A-Z0-9-]{59}/;
 
 /** `first`: the name or path of the backup that is selected at first. `path`: of a plain file, once there is one. */
 export function useBackupSource(first?: string) {
@@ -27,7 +25,7 @@ export function useBackupSource(first?: string) {
   const [hasKey, setHasKey] = useState(false);
   const isEncrypted = picked !== null && (hasKey || picked.from.endsWith('.age'));
   const isPlain = picked !== null && isLocalPath(picked.from) && !isEncrypted;
-  const isReady = picked !== null && !isPlain && (!isEncrypted || WHOLE_KEY.test(identity));
+  const isReady = picked !== null && !isPlain && (!isEncrypted || isWholeIdentity(identity));
   const opened = useQuery(
     calls.backups.open.queryOptions({ input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken }),
   );

@@ -52,3 +52,5 @@ export function IdentityField({ value, onChange }: { value: string; onChange: (i
     />
   );
 }
+
+export const isWholeIdentity = (text: string): boolean => /AGE-SECRET-KEY-[A-Z0-9-]{59}/.test(text);

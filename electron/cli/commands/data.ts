@@ -2,13 +2,16 @@
 import type { Stamp } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
+import type { ArchiveAccess, Unread } from '../../contract/kv.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
+import { identityOf } from '../backup-source.ts';
 import type { Values } from '../command.ts';
-import { CommandFailure, failureIn, UsageError } from '../context.ts';
+import { CommandFailure, failureIn, note, UsageError } from '../context.ts';
 import { findNode, storedCluster } from '../find.ts';
+import { keepTelling } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { clusterOption, timeOf, whyOption, yesOption } from '../options.ts';
 import { waysOut } from '../stopped.ts';
@@ -17,10 +20,14 @@ export const knownByOption = {
   '--as-known-by <node>': 'read from this node only; needs no majority, but the last changes may be missing',
 };
 export const readNowOptions = { ...clusterOption, ...knownByOption };
+export const identityOption = {
+  '--identity <file>': "age's secret key, for compacted history in an encrypted archive",
+};
 export const readOptions = {
   ...readNowOptions,
-  '--revision <number>': 'read at an earlier revision, unless it is compacted',
+  '--revision <number>': 'read at an earlier revision',
   '--at <time>': 'read at an earlier time: how long ago (15m), a time (14:02), or a date and time',
+  ...identityOption,
 };
 /** For a change that is shown first. */
 export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
@@ -31,12 +38,46 @@ export type Where = Awaited<ReturnType<typeof whereOf>>;
 export async function whereOf(client: EngineClient, given: Values<typeof readOptions>) {
   const cluster = await storedCluster(client, given.cluster);
   const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
-  const source = { clusterId: cluster.clusterId, asKnownBy };
+  const source = { clusterId: cluster.clusterId, asKnownBy, archive: await archiveAccess(given) };
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
   if (given.revision !== undefined) throw new UsageError('give either --at or --revision');
   const moment = { ...source, atUnixMs: timeOf('--at', given.at) };
   const { revision } = await read(client, source.clusterId, () => client.kv.revisionAt(moment));
   return { ...source, revision };
+}
+
+export async function archiveAccess(given: Values<typeof identityOption>): Promise<ArchiveAccess> {
+  return { identity: await identityOf(given) };
+}
+
+/** What a list does not cover, and the command that reads it. */
+export function unreadLines(unread: Unread | undefined): string[] {
+  const { reasons = [], archivedUpTo, needsIdentity } = unread ?? {};
+  return [
+    ...reasons,
+    ...(archivedUpTo ? [`To search it: ${again({ '--at': null, '--revision': String(archivedUpTo) })}`] : []),
+    ...(needsIdentity ? [`Run: ${again({ '--identity': 'FILE' })}`] : []),
+  ];
+}
+
+const ARCHIVE_POLL_MS = 500;
+
+/** Shows the progress while a call waits for the archived log. */
+async function withArchiveProgress<T>(client: EngineClient, clusterId: string, work: Promise<T>): Promise<T> {
+  const state = { lines: [] as string[], isDone: false, stopTelling: null as (() => void) | null };
+  const poll = async () => {
+    const progress = await client.kv.archiveProgress({ clusterId }).catch(() => null);
+    state.lines = progress === null ? [] : [`  ${progress.text}`];
+    if (progress === null || state.isDone || state.stopTelling !== null) return;
+    note(`Reading compacted history from the archived log: ${progress.text}`);
+    state.stopTelling = keepTelling(() => state.lines);
+  };
+  const polling = setInterval(() => void poll(), ARCHIVE_POLL_MS);
+  return await work.finally(() => {
+    clearInterval(polling);
+    state.isDone = true;
+    state.stopTelling?.();
+  });
 }
 
 /** Time and author, and the reason if a row has one. */
@@ -67,7 +108,7 @@ export type Asking = <T>(client: EngineClient, clusterId: string, ask: () => Pro
 /** If the cluster does not answer because of stopped nodes or faults, the failure includes the commands that help. */
 export async function answered<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
   try {
-    return await ask();
+    return await withArchiveProgress(client, clusterId, ask());
   } catch (error) {
     const failure = failureIn(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;

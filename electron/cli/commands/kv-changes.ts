@@ -1,7 +1,9 @@
 /** Who changed which keys and when, and taking that back. */
+import { ORPCError } from '@orpc/client';
 import type { ListedChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { patternProblem } from '../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { type Spans, spansIn, spansText } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import { byText, type ChangeList, changedKeysText, changeText, keyCount } from '../../contract/change-list.ts';
+import { byText, changedKeysText, changeText, keyCount, NONE_IN_THE_REST } from '../../contract/change-list.ts';
 import {
   keysLeft,
   leftAlone,
@@ -11,6 +13,7 @@ import {
   type UndoProgress,
   type UndoQuestion,
 } from '../../contract/key-undo.ts';
+import type { ArchiveAccess } from '../../contract/kv.ts';
 import { formatTime, isRelativeTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
@@ -19,22 +22,26 @@ import { agreeToPreview } from '../consent.ts';
 import { CommandFailure, failureIn, Interrupted, note, printResult, repeatWith, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
 import { keepTelling } from '../follow.ts';
-import { periodOf, timeOf, wholeNumber } from '../options.ts';
+import { periodOf, repeated, timeOf, wholeNumber } from '../options.ts';
 import { onFirstInterrupt } from '../signals.ts';
 import { table } from '../table.ts';
 import {
   answered,
+  archiveAccess,
+  identityOption,
   parseKey,
   parseRevision,
   previewedOptions,
   read,
   readNowOptions,
   stampColumns,
+  unreadLines,
   whereOf,
 } from './data.ts';
 
 const pickOptions = {
-  '--by <name>': 'only changes of this user, certificate, address or operator',
+  '--match <pattern>': repeated('only keys that match this glob, in which * also matches slashes'),
+  '--by <name>': 'only changes of exactly this user, certificate, address or operator',
   '--deletions': 'only changes that deleted keys',
 };
 const targetOptions = {
@@ -53,28 +60,39 @@ export const keyChangeCommands = [
       ...pickOptions,
       '--revision <number>': 'begin at this revision and go back',
       '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 },
+      ...identityOption,
     },
-    prepare({ prefix = '', from, to, by = '', deletions: onlyDeletions = false }) {
+    prepare({ prefix = '', match, from, to, by = '', deletions: onlyDeletions = false }) {
       const period = from === undefined ? null : periodOf({ from, to: to ?? 'now' });
       const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? timeOf('--to', to));
       const fromUnixMs = period?.fromUnixMs ?? null;
       // The list shows seconds, and an end that is copied from a line includes that line.
       const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
-      return { prefix: parseKey(prefix), fromUnixMs, toUnixMs: end, by, onlyDeletions };
+      return { prefix: parseKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
     },
     async run(given, client, filter) {
       const { revision: upTo, ...where } = await whereOf(client, given);
+      await requirePatterns(client, { ...where, ...filter });
       const order = { ...where, ...filter, upTo, limit: given.count };
-      const list = await read(client, where.clusterId, () => client.kv.changes(order));
+      const ask = (archive?: ArchiveAccess) =>
+        read(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
+      // A plain look at the latest changes should not wait for a replay.
+      const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
+      let list = await ask(isPlain ? undefined : where.archive);
+      if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
+      const unread = unreadLines(list.unread);
+      const none = [...unread, unread.length > 0 ? NONE_IN_THE_REST : 'No such change is in the history.'];
       const columns = {
         revision: (one: ListedChange) => one.revision,
         change: changeText,
         keys: changedKeysText,
         ...stampColumns(list.changes),
       };
-      printResult(given, list, () => table(list.changes, columns) ?? 'No such change is in the history.');
+      printResult(given, list, () => table(list.changes, columns) ?? none);
       const { name, settings } = await storedCluster(client, given.cluster);
-      note(...limitsOf(list, filter.fromUnixMs));
+      if (list.changes.length > 0) note(...unread);
+      if (list.hasUnrecorded)
+        note('Changes without a recorded time and author are left out. To see them, give no --from, --to or --by.');
       if (settings?.recordChanges !== true)
         note(
           `${name} records no times and authors. To turn that on: synod cluster configure ${name} --record-changes on`,
@@ -86,19 +104,23 @@ export const keyChangeCommands = [
   }),
   command('kv undo [prefix]', {
     about: 'take changes back with new writes, after a preview; keeps later writes, and is safe to repeat',
-    args: { prefix: "only keys that start with this; needed with --to, where '' means all keys" },
+    args: { prefix: "only keys that start with this; --to needs it or --match, and '' means all keys" },
     options: {
       ...targetOptions,
       '--seen <revision>': 'the revision of an earlier preview; what was written after it is kept',
+      ...identityOption,
       ...previewedOptions,
     },
-    prepare: (given) => ({
+    prepare: async (given) => ({
       target: targetOf(given),
       prefix: parseKey(given.prefix ?? ''),
       seen: parseRevision(given.seen),
+      match: parsePatterns(given.match),
+      archive: await archiveAccess(given),
     }),
     async run(given, client, question) {
       const { clusterId, name } = await storedCluster(client, given.cluster);
+      await requirePatterns(client, { clusterId, ...question });
       const preview = await answered(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
       const { plan, tallies, change } = preview;
       // With --seen, the run finds the revisions of the run before, and so the way back.
@@ -111,12 +133,17 @@ export const keyChangeCommands = [
       const hasMoved = preview.coversUndo && isRelativeTime(given.to ?? '');
       if (hasMoved && given.yes) note(`"${given.to}" is another time at each run, so --yes does not count here.`);
       const more = change === null ? [] : [`  ${describe(change)}`];
-      await agreeToPreview({ ...given, yes: given.yes && !hasMoved }, preview, { more, pinned });
+      const shown = { ...preview, warnings: [...(preview.notes ?? []), ...preview.warnings] };
+      await agreeToPreview({ ...given, yes: given.yes && !hasMoved }, shown, { more, pinned });
       const goOn = { ...pinned, '--yes': true } as const;
       repeatWith(client, goOn);
       const wayBack = (spans: Spans) =>
         spans.length === 0 ? null : commandLine(['kv', 'undo', '--revision', spansText(spans), '--cluster', name]);
-      const done = await follow(client, { clusterId, plan, why: given.why ?? null }, { goOn, wayBack });
+      const done = await follow(
+        client,
+        { clusterId, plan, archive: question.archive, why: given.why ?? null },
+        { goOn, wayBack },
+      );
       const undoCommand = wayBack(done.revisions);
       printResult(given, { tallies: done.tallies, revisions: done.revisions, undoCommand }, () => [
         done.outcome,
@@ -129,15 +156,25 @@ export const keyChangeCommands = [
 
 const exactly = (unixMs: number) => new Date(unixMs).toISOString();
 
-/** What the list cannot show. */
-function limitsOf({ oldest, next, hasUnrecorded }: ChangeList, fromUnixMs: number | null): string[] {
-  const isCut = next === null && oldest.isCompacted && (fromUnixMs ?? 0) < (oldest.atUnixMs ?? Infinity);
-  const time = oldest.atUnixMs === null ? '' : `, ${formatTime(oldest.atUnixMs)}`;
-  return [
-    hasUnrecorded &&
-      'Changes without a recorded time and author are left out. To see them, give no --from, --to or --by.',
-    isCut && `The history begins at revision ${oldest.revision}${time}. Older changes were compacted away.`,
-  ].filter((line) => line !== false);
+function parsePatterns(patterns: string[] = []): string[] {
+  for (const pattern of patterns) {
+    const problem = patternProblem(parseKey(pattern));
+    if (problem !== null) throw new UsageError(`--match "${pattern}" is not valid: ${problem}`);
+  }
+  return patterns;
+}
+
+/** The engine of an older console would ignore the patterns and select all keys. It lacks this call too. */
+async function requirePatterns(client: EngineClient, { clusterId, match }: { clusterId: string; match: string[] }) {
+  if (match.length === 0) return;
+  await client.kv.archiveProgress({ clusterId }).catch((error: unknown) => {
+    if (!(error instanceof ORPCError) || error.status !== 404) throw error;
+    throw new CommandFailure({
+      kind: 'engineOfOtherVersion',
+      message: 'An older version of Synod is using this state directory, and it does not support --match.',
+      nextStep: 'Close that console, and run the command again.',
+    });
+  });
 }
 
 function targetOf(given: Values<typeof targetOptions> & { prefix?: string | undefined }): UndoQuestion['target'] {
@@ -150,7 +187,8 @@ function targetOf(given: Values<typeof targetOptions> & { prefix?: string | unde
   }
   if (to === undefined || revision !== undefined)
     throw new UsageError('give either --revision, or a prefix with --to. "synod kv changes" lists revisions and times');
-  if (prefix === undefined) throw new UsageError("--to needs a prefix. For all keys, give an empty one: ''");
+  if (prefix === undefined && given.match === undefined)
+    throw new UsageError("--to needs a prefix or --match. For all keys, give an empty one: ''");
   return { kind: 'since', atUnixMs: timeOf('--to', to), by, onlyDeletions };
 }
 

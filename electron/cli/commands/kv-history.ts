@@ -18,6 +18,7 @@ import { table } from '../table.ts';
 import {
   type Asking,
   answered,
+  identityOption,
   noSuchKey,
   parseKey,
   parseRevision,
@@ -26,6 +27,7 @@ import {
   readNowOptions,
   readOptions,
   stampColumns,
+  unreadLines,
   type Where,
   whereOf,
 } from './data.ts';
@@ -39,11 +41,16 @@ export const keyHistoryCommands = [
     options: { ...readOptions, '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 } },
     async run(given, client) {
       const at = { ...(await whereOf(client, given)), key: parseKey(given.key) };
-      const history = await historyOf(client, { ...at, limit: given.count }, read);
+      const history = await historyOf(
+        client,
+        { ...at, limit: given.count },
+        { ask: read, enough: given.identity === undefined ? reachesCreation : () => false },
+      );
       const oldest = history.versions.at(-1)?.revision ?? 1;
       if (history.hasMore) note(`For older versions: ${again({ '--at': null, '--revision': String(oldest - 1) })}`);
       const columns = { ...versionColumns, ...stampColumns(history.versions) };
       printResult(given, history, () => table(history.versions, columns) ?? []);
+      note(...unreadLines(history.unread));
     },
   }),
   command('kv diff <key>', {
@@ -52,11 +59,19 @@ export const keyHistoryCommands = [
       ...readNowOptions,
       '--from <revision>': 'the older one (default: the version before the newer one)',
       '--to <revision>': 'the newer one (default: now)',
+      ...identityOption,
     },
     async run({ key, ...given }, client) {
       const at = { ...(await whereOf(client, given)), key: parseKey(key) };
       const [from, to] = [parseRevision(given.from), parseRevision(given.to)];
-      const known = from && to ? null : await historyOf(client, { ...at, revision: to, limit: 2 }, read);
+      const known =
+        from && to
+          ? null
+          : await historyOf(
+              client,
+              { ...at, revision: to, limit: 2 },
+              { ask: read, enough: ({ length }) => length > (from ? 0 : 1) },
+            );
       const range = { from: from ?? known?.versions[1]?.readAt ?? noEarlier(key), to: to ?? known?.revision ?? 1 };
       const diff = await read(client, at.clusterId, () => client.kv.diff({ ...at, ...range }));
       note(`- revision ${range.from}, + revision ${range.to}`);
@@ -68,16 +83,23 @@ export const keyHistoryCommands = [
     options: {
       '--revision <number>': 'its value at this revision (default: before its last change)',
       ...seenOption,
+      ...identityOption,
       ...previewedOptions,
     },
     async run({ key, ...given }, client) {
       const at = { ...(await whereOf(client, given)), key: parseKey(key) };
-      const now = await historyOf(client, { ...at, revision: null, limit: 3 }, answered);
+      const now = await historyOf(
+        client,
+        { ...at, revision: null, limit: 3 },
+        { ask: answered, enough: ({ length }) => length > (at.revision ? 0 : 1) },
+      );
       const [newest, ...earlier] = now.versions;
       const lastChange = newest?.revision ?? 0;
       if (lastChange > (parseRevision(given.seen) ?? lastChange)) throw changedSince(key, lastChange);
       const revision = at.revision ?? earlier.find(({ version }) => version > 0)?.readAt ?? noEarlier(key);
-      const { found } = await client.kv.get({ ...at, revision, valueBytesUpTo: 0 });
+      const { found } = await answered(client, at.clusterId, () =>
+        client.kv.get({ ...at, revision, valueBytesUpTo: 0 }),
+      );
       if (found === null) throw noSuchKey(key, `at revision ${revision}`);
       const seenRevision = newest?.version ? newest.revision : 0;
       const diff = await client.kv.diff({ ...at, from: now.revision, to: revision });
@@ -86,7 +108,14 @@ export const keyHistoryCommands = [
       const preview = { title: `Restore ${key}`, runs, warnings: leaseWarnings(found, newest), refusals: [], diff };
       const pinned = { '--revision': String(revision), '--seen': String(lastChange) };
       await agreeToPreview(given, preview, { more: diffLines(diff), pinned });
-      const order = { clusterId: at.clusterId, key, revision, seenRevision, why: given.why ?? null };
+      const order = {
+        clusterId: at.clusterId,
+        archive: at.archive,
+        key,
+        revision,
+        seenRevision,
+        why: given.why ?? null,
+      };
       // Without these options, a second run would undo the first.
       repeatWith(client, pinned);
       const written = await answered(client, at.clusterId, () => client.kv.restore(order)).catch((error: unknown) => {
@@ -108,15 +137,30 @@ const versionColumns: Columns<KeyVersions['versions'][number]> = {
   lease: (one) => (one.version === 0 ? '' : (one.lease ?? '')),
 };
 
+const reachesCreation = (versions: KeyVersions['versions']) => versions.at(-1)?.version === 1;
+
+/** Without a revision, the archived log is read only if the nodes do not have `enough` versions. */
 async function historyOf(
   client: EngineClient,
   asked: Where & { key: string; limit: number },
-  ask: Asking,
+  { ask, enough }: { ask: Asking; enough: (versions: KeyVersions['versions']) => boolean },
 ): Promise<KeyVersions> {
-  const history = await ask(client, asked.clusterId, () => client.kv.versions(asked));
+  const list = (archive?: Where['archive']) =>
+    ask(client, asked.clusterId, () => client.kv.versions({ ...asked, archive }));
+  let history = await list(asked.revision === null ? undefined : asked.archive);
+  if (history.unread?.archivedUpTo && !enough(history.versions)) history = await list(asked.archive);
   if (history.versions.length > 0) return history;
-  const { failure } = noSuchKey(asked.key, 'and the history has no version of it');
-  throw new CommandFailure({ ...failure, nextStep: `${failure.nextStep}\nIf it was deleted long ago: ${RUNBOOK}` });
+  const unread = unreadLines(history.unread);
+  const { failure } = noSuchKey(
+    asked.key,
+    `and the ${unread.length > 0 ? 'remaining ' : ''}history has no version of it`,
+  );
+  const message = [...unread, failure.message].join(' ');
+  throw new CommandFailure({
+    ...failure,
+    message,
+    nextStep: `${failure.nextStep}\nIf it was deleted long ago: ${RUNBOOK}`,
+  });
 }
 
 function changedSince(key: string, revision: number): CommandFailure {

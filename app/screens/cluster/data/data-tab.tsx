@@ -6,6 +6,7 @@ import { dataViews, viewIn } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
+import { ArchiveScope, ArchiveStatus } from './archive.tsx';
 import { ChangesView } from './changes/changes-view.tsx';
 import { ExportDialog } from './files/export-dialog.tsx';
 import { ImportDialog } from './files/import-dialog.tsx';
@@ -16,6 +17,14 @@ import { ReadFrom } from './no-majority.tsx';
 import { SizesView } from './sizes-view.tsx';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
+  return (
+    <ArchiveScope>
+      <Views cluster={cluster} />
+    </ArchiveScope>
+  );
+}
+
+function Views({ cluster }: { cluster: ClusterView }) {
   const view = viewIn(useRouteQuery());
   const [shown, onShown] = useState<ShownKeys | null>(null);
   const [asKnownBy, onNode] = useState<string | null>(null);
@@ -45,6 +54,7 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
           <Upload aria-hidden className="size-3.5" /> Import…
         </Button>
       </div>
+      <ArchiveStatus clusterId={cluster.clusterId} />
       {view === 'keys' && <KeysView {...source} onShown={onShown} />}
       {view === 'changes' && <ChangesView {...source} />}
       {view === 'sizes' && <SizesView {...source} />}

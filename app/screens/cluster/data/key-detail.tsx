@@ -13,6 +13,7 @@ import { Button } from '../../../ui/button.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatCount } from '../../../words/format.ts';
+import { UnreadNote, useArchive } from './archive.tsx';
 import { Facts } from './panes.tsx';
 import { isLatest, type Reading } from './reading.ts';
 import { ValueView } from './value-view.tsx';
@@ -45,10 +46,12 @@ export function KeyDetail(props: {
   /** The revisions of the version that is shown and of the one that it is compared with. */
   const [[chosen, other], setChosen] = useState<[number | null, number | null]>([null, null]);
   const [restoring, setRestoring] = useState<RestoreTarget | null>(null);
+  const archive = useArchive();
+  const [isArchiveWanted, setArchiveWanted] = useState(reading.revision !== null);
   const at = { clusterId: cluster.clusterId, key: name, asKnownBy: reading.asKnownBy };
   const history = useQuery(
     calls.kv.versions.queryOptions({
-      input: { ...at, revision: reading.revision, limit },
+      input: { ...at, revision: reading.revision, limit, ...(isArchiveWanted && { archive }) },
       placeholderData: keepPreviousData,
     }),
   );
@@ -59,6 +62,7 @@ export function KeyDetail(props: {
   const compared = versions.find((one) => one.revision === other);
   const input = {
     ...at,
+    archive,
     revision: earlier?.readAt ?? reading.revision,
     valueBytesUpTo: isWhole ? MAX_STORED_BYTES : AT_FIRST_BYTES,
   };
@@ -99,12 +103,15 @@ export function KeyDetail(props: {
         </Button>
       </header>
       <FailureNote failure={error} />
+      <UnreadNote unread={history.data?.unread} onSearch={() => setArchiveWanted(true)} />
       {shown === null &&
         error === null &&
         (isAsking ? (
           <Busy>Reading…</Busy>
         ) : (
-          <p className="text-dim">This key does not exist, and the history has no value of it.</p>
+          <p className="text-dim">
+            This key does not exist, and the {history.data?.unread && 'remaining '}history has no value of it.
+          </p>
         ))}
       {shown !== null && newest !== undefined && earlier !== undefined && (
         <NotTheLatest newest={newest} mayRestore={!isAsking && isLatest(reading)} onRestore={restore} />
@@ -137,7 +144,11 @@ export function KeyDetail(props: {
             {...{ versions, compared }}
             shown={version}
             hasMore={history.data?.hasMore === true}
-            onMore={limit < MOST_VERSIONS ? () => setLimit(MOST_VERSIONS) : null}
+            onMore={
+              limit < MOST_VERSIONS && (!isArchiveWanted || versions.length === limit)
+                ? () => setLimit(MOST_VERSIONS)
+                : null
+            }
             onShow={(one) => setChosen([one === newest ? null : one.revision, null])}
             onCompare={(one) => setChosen([chosen, one.revision])}
           />

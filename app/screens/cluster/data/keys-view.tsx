@@ -10,6 +10,7 @@ import { Busy } from '../../../ui/busy.tsx';
 import { Ago } from '../../../ui/figures.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
 import { formatCount, plural } from '../../../words/format.ts';
+import { useArchive } from './archive.tsx';
 import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
 import { delimiters, folderOf, parentOf } from './folders.ts';
 import { KeyDetail } from './key-detail.tsx';
@@ -51,7 +52,11 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
   const asked = keyBytes(typed) === null ? '' : typed;
   const settled = useSettled(typedSearch, 250);
   const search = keyBytes(settled.text) === null ? noSearch : settled;
-  const keys = useKeys({ clusterId, prefix: asked, delimiter, ...reading }, search);
+  const archive = useArchive();
+  const keys = useKeys(
+    { clusterId, prefix: asked, delimiter, ...reading, ...(revision !== null && { archive }) },
+    search,
+  );
   // The list keeps its revision until it is read again. After a failure it may be gone.
   const listed = revision ?? (keys.error === null ? keys.read?.revision : null) ?? null;
   useLayoutEffect(() => {
@@ -138,7 +143,8 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
 }
 
 function nothingText(prefix: string, search: Search): string {
-  if (search.deleted) return 'No such deleted key is in the history. What was compacted is only in backups.';
+  if (search.deleted)
+    return 'No matching key was deleted since the last compaction. For earlier deletions, see Changes.';
   if (isSearch(search)) return 'No key matches.';
   return prefix === '' ? 'This cluster has no keys yet.' : 'No key starts with this.';
 }

@@ -1,36 +1,58 @@
-/** `synod-node replay`: does the job of contract/replay.ts. */
-import { text } from 'node:stream/consumers';
+/** `synod-node replay` and `synod-node history`: see replay.ts and archived-history.ts in contract/services. */
+import { createInterface } from 'node:readline';
 import { crc32 } from 'node:zlib';
+import type * as z from 'zod';
 import { lendDigest } from '../../../shared/basics/digest.ts';
-import { type ReplayJob, type ReplayLine, replayJobSchema } from '../../../shared/contract/services/replay.ts';
+import { historyJobSchema, historyRequestSchema } from '../../../shared/contract/services/archived-history.ts';
+import { replayJobSchema } from '../../../shared/contract/services/replay.ts';
+import { answerHistory } from './answer-history.ts';
+import { loadSnapshot } from './execute-log.ts';
+import { loadHistory } from './load-history.ts';
 import { replay } from './replay.ts';
 
 const PROGRESS_EVERY_MS = 250;
 
 export async function runReplay(): Promise<number> {
-  const job = jobIn(await text(process.stdin));
+  const { job, onProgress } = await begin(replayJobSchema);
+  await print(await replay(job, onProgress));
+  return 0;
+}
+
+export async function runHistory(): Promise<number> {
+  const { job, lines, onProgress } = await begin(historyJobSchema);
+  const machine = await loadSnapshot(job.snapshot);
+  if ('kind' in machine) await print(machine);
+  else {
+    await print(await loadHistory(machine, job, onProgress));
+    for await (const line of lines) await print(answerHistory(machine, parseLine(historyRequestSchema, line)));
+  }
+  return 0;
+}
+
+async function begin<Job>(schema: z.ZodType<Job>) {
+  const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
+  const job = parseLine(schema, String((await lines.next()).value));
   // Nobody would delete the result after the engine has gone.
   process.stdout.on('error', () => process.exit(1));
   lendDigest(crc32);
   let toldAtMs = 0;
-  const outcome = await replay(job, (slot) => {
+  const onProgress = (slot: number) => {
     if (performance.now() < toldAtMs + PROGRESS_EVERY_MS) return;
     toldAtMs = performance.now();
     void print({ kind: 'progress', slot });
-  });
-  await print(outcome);
-  return 0;
+  };
+  return { job, lines, onProgress };
 }
 
 /** A parser's message may quote the secret key. */
-function jobIn(input: string): ReplayJob {
+function parseLine<T>(schema: z.ZodType<T>, line: string): T {
   try {
-    return replayJobSchema.parse(JSON.parse(input));
+    return schema.parse(JSON.parse(line));
   } catch {
     throw new Error('the job is not one that this release knows');
   }
 }
 
-function print(line: ReplayLine): Promise<unknown> {
+function print(line: object): Promise<unknown> {
   return new Promise((resolve) => process.stdout.write(`${JSON.stringify(line)}\n`, resolve));
 }

@@ -16,7 +16,10 @@ export interface PieceFile {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-export async function* piecesOf({ files, identity }: ReplayJob): AsyncGenerator<PieceFile, void, void> {
+export async function* piecesOf({
+  files,
+  identity,
+}: Pick<ReplayJob, 'files' | 'identity'>): AsyncGenerator<PieceFile, void, void> {
   let decrypter: Promise<Decrypter> | undefined;
   for (const { path, names } of files) {
     const parts = partsOf(path);

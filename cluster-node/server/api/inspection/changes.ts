@@ -10,10 +10,17 @@ import {
   commonStart,
   type ListedChange,
 } from '../../../shared/contract/clients/key-changes.ts';
-import { type AuthorText, authorIn, authorName } from '../../../shared/contract/clients/stamp.ts';
+import { keySelector, TEST_KEY_START } from '../../../shared/contract/clients/key-selection.ts';
+import {
+  type Author,
+  type AuthorText,
+  authorIn,
+  isAuthorNamed,
+  NODE_AUTHOR,
+} from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
 import { STEP, type Steps } from '../../../kv/steps.ts';
-import type { VersionRef } from '../../../kv/versions.ts';
+import type { VersionRef, Versions } from '../../../kv/versions.ts';
 import { type Port, ROW_BYTES } from './keys.ts';
 import { stampOf } from './stamps.ts';
 
@@ -46,7 +53,8 @@ export function* listChanges(port: Port, request: InspectionRequest<'Changes'>):
   const atUnixMs = revision > machine.revision ? null : (machine.stamps.of(revision)?.atUnixMs ?? null);
   const oldest = { revision, atUnixMs, isCompacted: machine.keys.compactedUpTo > 1 };
   const first = machine.revisionAt(0);
-  return { ...walked, changes, oldest, recordedFromUnixMs: first.kind === 'tooEarly' ? first.earliestUnixMs : null };
+  const recordedFromUnixMs = first.kind === 'tooEarly' ? first.earliestUnixMs : null;
+  return { ...walked, changes, oldest, recordedFromUnixMs, appliesPatterns: true };
 }
 
 export function* activityOf(port: Port, request: InspectionRequest<'Activity'>): Steps<InspectionAnswer<'Activity'>> {
@@ -78,6 +86,7 @@ const oldestOf = ({ machine }: Port): number => Math.max(machine.keys.compactedU
 function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
   const { revision } = port.machine;
   const stamps = new StampFilter(port, request);
+  const isSelected = changeSelector(request);
   const answer = (next: number | null) => ({ revision, next, hasUnrecorded: stamps.hasUnrecorded });
   let upTo = Math.min(request.upTo ?? revision, revision);
   for (let step = 0; upTo >= oldestOf(port) && !stamps.isPast; step++) {
@@ -91,7 +100,8 @@ function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summ
     const summaries: Summary[] = [];
     // Only a single revision has more changes than one step takes.
     for (let skip = 0; ; skip += STEP) {
-      if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted }, summaries)) break;
+      if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted, isSelected }, summaries))
+        break;
       step++;
       yield;
       // Another machine may have the changes of a revision in another order.
@@ -105,8 +115,19 @@ function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summ
   return answer(null);
 }
 
+/** Most changes are decided without making a string of their key. */
+function changeSelector(request: Request): Part['isSelected'] {
+  const { prefix, match = [] } = request;
+  const isSelected = keySelector(request);
+  return (versions, ref) => {
+    if (prefix !== '' && !versions.changedKeyStartsWith(ref, prefix)) return false;
+    const needsKey = match.length > 0 || versions.changedKeyStartsWith(ref, TEST_KEY_START);
+    return !needsKey || isSelected(versions.changedKey(ref));
+  };
+}
+
 interface Part {
-  readonly prefix: KeyText;
+  readonly isSelected: (versions: Versions, ref: VersionRef) => boolean;
   readonly withKeys: boolean;
   readonly from: number;
   readonly upTo: number;
@@ -117,11 +138,11 @@ interface Part {
 /** Adds one step's changes to the ascending `summaries`. Returns whether there are more. */
 function summarize({ machine }: Port, part: Part, summaries: Summary[]): boolean {
   const { versions, byRevision } = machine.history;
-  const { prefix, withKeys, isWanted } = part;
+  const { isSelected, withKeys, isWanted } = part;
   let left = STEP;
   const look = (ref: VersionRef, revision: number) => {
     if (left-- === 0) return false;
-    if ((prefix !== '' && !versions.changedKeyStartsWith(ref, prefix)) || !isWanted(revision)) return true;
+    if (!isWanted(revision) || !isSelected(versions, ref)) return true;
     let summary = summaries.at(-1);
     if (summary?.revision !== revision) summaries.push((summary = { revision, puts: 0, deletes: 0, common: null }));
     if (versions.isDeletion(ref)) summary.deletes++;
@@ -168,24 +189,20 @@ class StampFilter {
       if (stamp === null) this.hasUnrecorded = true;
       else if (isLater(stamp)) this.hasUnrecorded = false;
       else if (stamp.atUnixMs < (fromUnixMs ?? 0)) this.isPast = true;
-      else if (by === '' || this.#isBy(stamp.author)) wanted[revision - from] = 1;
+      else if (by === '' || this.#isBy(stamp.author, revision)) wanted[revision - from] = 1;
     }
     return wanted.includes(1) ? (revision) => wanted[revision - from] === 1 : null;
   }
 
-  #isBy(text: AuthorText): boolean {
+  #isBy(text: AuthorText, revision: number): boolean {
+    // The name of an expiry includes its lease, which differs by revision.
+    if (text === NODE_AUTHOR) return this.#isNamed(stampOf(this.#port, revision)?.author ?? null);
     let isMatch = this.#matches.get(text);
-    if (isMatch === undefined) {
-      const author = authorIn(text);
-      isMatch = author !== null && hasWords(authorName(author), this.#filter.by);
-      this.#matches.set(text, isMatch);
-    }
+    if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(authorIn(text))));
     return isMatch;
   }
-}
 
-/** Whole words only, in either case: an undo of 10.0.0.7 must not take 10.0.0.70 back. */
-function hasWords(name: string, words: string): boolean {
-  const literal = words.trim().replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
-  return new RegExp(String.raw`(?<![\p{L}\p{N}_-])${literal}(?![\p{L}\p{N}_-])`, 'iu').test(name);
+  #isNamed(author: Author | null): boolean {
+    return author !== null && isAuthorNamed(author, this.#filter.by);
+  }
 }

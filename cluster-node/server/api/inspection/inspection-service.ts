@@ -20,6 +20,7 @@ import { listFolder } from './folders.ts';
 import { grantedLeases } from './grantors.ts';
 import { findKeys, sizesOf, versionsOf } from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
+import { tailOf } from './tail.ts';
 import { planUndo } from './undo.ts';
 
 export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
@@ -52,6 +53,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     method('Undo', inspections.Undo.request, planUndo),
     method('OlderMembers', inspections.OlderMembers.request, olderMembers),
     method('GrantedLeases', inspections.GrantedLeases.request, grantedLeases),
+    method('Tail', inspections.Tail.request, tailOf),
     method('Leases', inspections.Leases.request, listLeases),
     method('Locks', inspections.Locks.request, listLocks),
     method('LeaseClients', inspections.LeaseClients.request, leaseClients),

@@ -14,6 +14,7 @@ import {
   noUndoTallies,
   UNDO_GROUP,
 } from '../../../shared/contract/clients/key-changes.ts';
+import { keySelector } from '../../../shared/contract/clients/key-selection.ts';
 import { isInSpans } from '../../../shared/contract/clients/revision-spans.ts';
 import { authorIn } from '../../../shared/contract/clients/stamp.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
@@ -52,7 +53,9 @@ export function* planUndo(port: Port, request: Request): Steps<Answer> {
   const sum = { common: null as KeyText | null, bytes: 0 };
   keysAt(port, Math.max(seen, spans.at(-1)?.[1] ?? 0));
   const { revision } = keysAt(port, before);
+  const isSelected = keySelector(request);
   const scanned = yield* scan(port, { prefix, from, revision: null }, (key, newest, versions) => {
+    if (!isSelected(key)) return 0;
     const { chain, steps } = chainOf(versions, newest, request);
     if (chain === null) return steps * BYTES_AS_A_VERSION;
     const { fate, to, doneAt } = judge(port, key, chain, request);

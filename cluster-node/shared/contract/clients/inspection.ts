@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
 import { bucketSchema, changeFilterSchema, listedChangeSchema, undoTalliesSchema } from './key-changes.ts';
+import { keySelectionSchema } from './key-selection.ts';
 import { spansSchema } from './revision-spans.ts';
 import { authorSchema, stampSchema } from './stamp.ts';
 
@@ -85,6 +86,16 @@ export type ListedLock = z.infer<typeof lockSchema>;
 /** `type` and the range are etcd's. */
 const permissionSchema = z.object({ type: z.literal([0, 1, 2]), key: z.string(), rangeEnd: z.string() });
 
+/** One change of one key. `value` is in base64; null: a deletion. Only the first change of a revision has its stamp. */
+export const tailChangeSchema = z.object({
+  revision: count,
+  key: z.string(),
+  value: z.string().nullable(),
+  lease: leaseIdSchema.nullable(),
+  stamp: z.object({ atUnixMs: z.number(), author: z.string() }).nullable(),
+});
+export type TailChange = z.infer<typeof tailChangeSchema>;
+
 export const inspections = {
   /** The keys and folders directly below a prefix. */
   List: {
@@ -156,6 +167,8 @@ export const inspections = {
       oldest: z.object({ revision: count, atUnixMs: z.number().nullable(), isCompacted: z.boolean() }),
       /** The first time that the history has. null: it has none. */
       recordedFromUnixMs: z.number().nullable(),
+      /** Missing in the answers of nodes before 0.5.0, which ignore patterns. */
+      appliesPatterns: z.literal(true).optional(),
     }),
   },
   /** Like `Changes`, but adds them up by time. `largest`: the revision that deleted the most keys. */
@@ -169,6 +182,7 @@ export const inspections = {
   /** Goes through a bounded number of keys, and says what undoing the revisions in `spans` does to them. */
   Undo: {
     request: scanning.omit({ revision: true }).extend({
+      ...keySelectionSchema.shape,
       spans: spansSchema.refine((spans) => spans.length > 0),
       /** The revision of the preview. */
       seen: count,
@@ -220,6 +234,20 @@ export const inspections = {
       renewed: count,
       /** Leases whose grantor this node does not know. */
       unattributed: count,
+    }),
+  },
+  /** A bounded number of the changes after a revision, oldest first, without the first `skip`. `upTo` null: the newest. */
+  Tail: {
+    request: reading.extend({ after: count, skip: count, upTo: count.nullable() }),
+    answer: z.object({
+      upTo: count,
+      changes: z.array(tailChangeSchema),
+      /** The revisions up to this one have no further changes. */
+      completeUpTo: count,
+      /** The changes within a revision keep their order as long as this stays the same. */
+      orderId: z.string(),
+      /** All leases that exist. null until `upTo` is complete. */
+      leases: z.array(leaseIdSchema).nullable(),
     }),
   },
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */

@@ -1,16 +1,16 @@
 /** What the inspections `Changes`, `Activity` and `Undo` share with the engine and its shells. */
 import * as z from 'zod';
+import { keySelectionSchema } from './key-selection.ts';
 import { stampSchema } from './stamp.ts';
 
 const count = z.number().int().min(0);
 
 /** Which changes are meant. One without a stamp matches no time and no author. */
-export const changeFilterSchema = z.object({
-  prefix: z.string(),
+export const changeFilterSchema = keySelectionSchema.extend({
   /** Both ends are inclusive. null: open. */
   fromUnixMs: z.number().nullable(),
   toUnixMs: z.number().nullable(),
-  /** In the author's name, in either case. Empty: anybody. */
+  /** One of the author's names, as `isAuthorNamed` compares them. Empty: anybody. */
   by: z.string().max(500),
   onlyDeletions: z.boolean(),
 });

@@ -68,3 +68,16 @@ export function authorName(author: Author): string {
       return author.lease === null ? 'expiry of a lease' : `expiry of lease ${author.lease}`;
   }
 }
+
+/** Whether `name` is exactly the author's user, certificate, address or operator, or its name as a list shows it. */
+export function isAuthorNamed(author: Author, name: string): boolean {
+  if (name === authorName(author)) return true;
+  switch (author.kind) {
+    case 'client':
+      return [author.user, author.certificate, author.address].includes(name);
+    case 'console':
+      return [author.operator, author.address].includes(name);
+    case 'expiry':
+      return name === 'expiry';
+  }
+}

@@ -29,21 +29,26 @@ export const replayJobSchema = z.object({
 });
 export type ReplayJob = z.infer<typeof replayJobSchema>;
 
-const outcomeSchema = z.discriminatedUnion('kind', [
-  /** `pieces`: how many it has checked. `revisionAtUnixMs` null: the revision's time is not recorded. */
-  salvagedSchema.extend({ kind: z.literal('reached'), pieces: z.number(), revisionAtUnixMs: z.number().nullable() }),
+/** A file that cannot be used for the job. */
+export const unusableFileSchema = z.discriminatedUnion('kind', [
   /** `index` counts through all files. `reason` completes "it cannot be used: …". */
   z.object({ kind: z.literal('badPiece'), index: z.number(), reason: z.string() }),
   z.object({ kind: z.literal('badSnapshot'), reason: z.string() }),
   /** A backup also has what was written in the instant after it began. */
   z.object({ kind: z.literal('snapshotTooLate') }),
+]);
+export type UnusableFile = z.infer<typeof unusableFileSchema>;
+
+export const replayOutcomeSchema = z.discriminatedUnion('kind', [
+  /** `pieces`: how many it has checked. `revisionAtUnixMs` null: the revision's time is not recorded. */
+  salvagedSchema.extend({ kind: z.literal('reached'), pieces: z.number(), revisionAtUnixMs: z.number().nullable() }),
+  ...unusableFileSchema.options,
   /** The revisions after this one have no time, and may be before or after the target. */
   z.object({ kind: z.literal('notRecorded'), revision: z.number() }),
 ]);
-export type ReplayOutcome = z.infer<typeof outcomeSchema>;
+export type ReplayOutcome = z.infer<typeof replayOutcomeSchema>;
 
-export const replayLineSchema = z.union([z.object({ kind: z.literal('progress'), slot: z.number() }), outcomeSchema]);
-export type ReplayLine = z.infer<typeof replayLineSchema>;
+export const replayProgressSchema = z.object({ kind: z.literal('progress'), slot: z.number() });
 
 /** A time that is this far ahead of a later one in the log is from a wrong clock. */
 export const CLOCK_DOUBT_MS = 60_000;

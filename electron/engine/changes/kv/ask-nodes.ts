@@ -3,7 +3,7 @@
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
 import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
-import { EtcdClient } from '../../hosts/etcd/client.ts';
+import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClientWay } from '../../hosts/registry/client-ways.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
@@ -33,6 +33,8 @@ export interface NodesToAsk {
   readonly check?: string;
   /** The change has no guard, so it is not sent again after a node may have made it. */
   readonly isUnguarded?: boolean;
+  /** Wraps each connection, so that the archived log can answer what the node has compacted. */
+  readonly through?: (node: EtcdChannel) => EtcdChannel;
 }
 
 export interface Answered<T> {
@@ -58,7 +60,8 @@ export async function askNodes<T>(
     const { member } = way;
     if (isUnguarded && isRepeated) break;
     const startedAtMs = performance.now();
-    const client = new EtcdClient({ ...way, why: nodes.why ?? null }, timeouts);
+    const channel = EtcdClient.openChannel({ ...way, why: nodes.why ?? null }, timeouts);
+    const client = new EtcdClient(nodes.through?.(channel) ?? channel);
     try {
       return { value: await question(client, member), member, isRepeated };
     } catch (error) {

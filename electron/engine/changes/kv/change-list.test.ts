@@ -53,11 +53,12 @@ describe('the list of changes', () => {
     expect(await revisions(store, { fromUnixMs: second(5903), toUnixMs: second(5906) })).toEqual([
       5906, 5905, 5904, 5903,
     ]);
-    expect(await revisions(store, { by: 'ann' })).toEqual([9000, 6000, 4100, 3000]);
-    for (const part of ['an', 'nn', 'a.n', '(']) expect(await revisions(store, { by: part })).toEqual([]);
+    expect(await revisions(store, { by: 'Ann' })).toEqual([9000, 6000, 4100, 3000]);
+    for (const part of ['ann', 'An', '10.0.0', 'at', 'nn', 'a.n', '('])
+      expect(await revisions(store, { by: part })).toEqual([]);
     expect(await revisions(store, { onlyDeletions: true })).toEqual([4100]);
-    const { next } = await list(store, { by: 'ann', limit: 2 });
-    expect(await list(store, { by: 'ann', upTo: next })).toMatchObject({
+    const { next } = await list(store, { by: 'Ann', limit: 2 });
+    expect(await list(store, { by: 'Ann', upTo: next })).toMatchObject({
       changes: [{ revision: 4100 }, { revision: 3000 }],
       next: null,
     });

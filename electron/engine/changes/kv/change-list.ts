@@ -1,31 +1,30 @@
 /** The history by revision and by time. A node goes through a bounded part of it for each request. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import type {
-  Bucket,
-  ChangeFilter,
-  ListedChange,
-} from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { Bucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import type { Activity, ActivityRequest, ChangeList, ChangesRequest, Moment } from '../../../contract/change-list.ts';
 import { formatZonedTime } from '../../../contract/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';
-import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';
+import { textOfRaw, textOfRawPrefix } from './key-forms.ts';
 import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
-
-type Filter = ChangeFilter & { readonly serializable: boolean };
+import { anyChange, rawSelection, requirePatterns, selectedChanges } from './selection.ts';
 
 /** A shell's clock may be a little ahead of the engine's. */
 const AHEAD_MS = 2000;
 
 export async function listChanges(nodesFor: NodesFor, asked: ChangesRequest): Promise<ChangeList> {
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
-    const ask = (upTo: number | null, limit: number) => client.inspect('Changes', { ...filterOf(asked), upTo, limit });
+    const ask = (upTo: number | null, limit: number) => selectedChanges(client, { ...filterOf(asked), upTo, limit });
     const page = await ask(asked.upTo, asked.limit);
     while (page.next !== null && page.changes.length < asked.limit) {
-      const { changes, next, hasUnrecorded } = await ask(page.next, asked.limit - page.changes.length);
+      const { changes, next, hasUnrecorded, oldest, recordedFromUnixMs } = await ask(
+        page.next,
+        asked.limit - page.changes.length,
+      );
       page.changes.push(...changes);
-      page.next = next;
+      Object.assign(page, { next, oldest, recordedFromUnixMs });
       page.hasUnrecorded ||= hasUnrecorded;
     }
     return page;
@@ -33,34 +32,45 @@ export async function listChanges(nodesFor: NodesFor, asked: ChangesRequest): Pr
   return { ...answeredBy(member), ...value, changes: value.changes.map(asText) };
 }
 
-export async function activityOf(nodesFor: NodesFor, asked: ActivityRequest): Promise<Activity> {
+export async function activityOf(
+  nodesFor: NodesFor,
+  asked: ActivityRequest,
+  newest: number | null = null,
+): Promise<Activity> {
   const filter = filterOf(asked);
   const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
     const ask = (upTo: number | null) => client.inspect('Activity', { ...filter, bucketMs: asked.bucketMs, upTo });
-    const buckets = new Map<number, Bucket>();
+    await requirePatterns(client, filter);
+    const buckets: Bucket[] = [];
     let largest: InspectionAnswer<'Activity'>['largest'] = null;
-    for (let page = await ask(null); ; page = await ask(page.next)) {
-      for (const { atUnixMs, puts, deletes } of page.buckets) {
-        const sum = buckets.get(atUnixMs) ?? { puts: 0, deletes: 0 };
-        buckets.set(atUnixMs, { atUnixMs, puts: sum.puts + puts, deletes: sum.deletes + deletes });
-      }
+    for (let page = await ask(newest); ; page = await ask(page.next)) {
+      buckets.push(...page.buckets);
       if ((page.largest?.deletes ?? 0) > (largest?.deletes ?? 0)) largest = page.largest;
       if (page.next !== null) continue;
       const change = largest && (await changeAt(client, largest.revision, filter));
-      return { revision: page.revision, buckets: [...buckets.values()].reverse(), largest: change };
+      return { revision: page.revision, buckets: joinedBuckets(buckets.reverse()), largest: change };
     }
   });
   return { ...answeredBy(member), ...value };
 }
 
-/** What one revision did below a raw prefix. null: nothing, or the history does not have it. */
+/** Adds up the buckets of the same time, and keeps their order. */
+export function joinedBuckets(buckets: readonly Bucket[]): Bucket[] {
+  const sums = new Map<number, Bucket>();
+  for (const { atUnixMs, puts, deletes } of buckets) {
+    const sum = sums.get(atUnixMs) ?? { puts: 0, deletes: 0 };
+    sums.set(atUnixMs, { atUnixMs, puts: sum.puts + puts, deletes: sum.deletes + deletes });
+  }
+  return [...sums.values()];
+}
+
+/** What one revision did to the selected keys. null: nothing, or the history does not have it. */
 export async function changeAt(
   client: EtcdClient,
   revision: number,
-  { prefix, serializable }: Pick<Filter, 'prefix' | 'serializable'>,
+  keys: KeySelection & { serializable: boolean },
 ): Promise<ListedChange | null> {
-  const any = { fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
-  const { changes } = await client.inspect('Changes', { ...any, prefix, serializable, upTo: revision, limit: 1 });
+  const { changes } = await selectedChanges(client, { ...keys, ...anyChange, upTo: revision, limit: 1 });
   return changes[0]?.revision === revision ? asText(changes[0]) : null;
 }
 
@@ -127,8 +137,8 @@ function unknownAt(
   });
 }
 
-function filterOf({ prefix, fromUnixMs, toUnixMs, by, onlyDeletions, asKnownBy }: Omit<ActivityRequest, 'bucketMs'>) {
-  return { prefix: rawOf(prefix), fromUnixMs, toUnixMs, by, onlyDeletions, serializable: asKnownBy !== null };
+function filterOf({ fromUnixMs, toUnixMs, by, onlyDeletions, asKnownBy, ...keys }: Omit<ActivityRequest, 'bucketMs'>) {
+  return { ...rawSelection(keys), fromUnixMs, toUnixMs, by, onlyDeletions, serializable: asKnownBy !== null };
 }
 
 function asText(change: ListedChange): ListedChange {

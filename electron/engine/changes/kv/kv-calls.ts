@@ -1,37 +1,51 @@
 import { implement } from '@orpc/server';
 import { contract } from '../../../contract/contract.ts';
-import { activityOf, listChanges, revisionAt } from './change-list.ts';
+import type { Archives } from './archive/archives.ts';
+import { allActivity, allChanges, allVersions } from './archive/lists.ts';
+import { revisionAtAnyTime, withArchive } from './archive/reads.ts';
+import { anyUndoStep, previewAnyUndo } from './archive/undo.ts';
 import { previewRevocation, revocationStep } from './client-leases.ts';
-import { diffOfKey, versionsOfKey } from './key-history.ts';
+import { diffOfKey } from './key-history.ts';
 import { importBatch, previewImport } from './key-import.ts';
 import { exportKeys, findKeys, sizesOfKeys } from './key-search.ts';
 import { deleteKey, getKey, listKeyValues, putKey, restoreKey } from './key-values.ts';
 import { getLease, listLeases, listLocks, revokeLease } from './leases.ts';
 import type { DataParts } from './nodes-to-ask.ts';
-import { previewUndo } from './undo-preview.ts';
-import { undoStep } from './undo-step.ts';
 
-export function kvHandlers(parts: DataParts) {
+export function kvHandlers(parts: DataParts, archives: Archives | null = null) {
   const os = implement(contract.kv);
-  const { nodesFor } = parts;
+  const history = (signal: AbortSignal | undefined) => ({ ...parts, archives, signal });
   return os.router({
-    list: os.list.handler(({ input }) => listKeyValues(parts, input)),
-    get: os.get.handler(({ input }) => getKey(parts, input)),
+    list: os.list.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => listKeyValues(own, input)),
+    ),
+    get: os.get.handler(({ input, signal }) => withArchive(history(signal), input, (own) => getKey(own, input))),
     put: os.put.handler(({ input }) => putKey(parts, input)),
     delete: os.delete.handler(({ input }) => deleteKey(parts, input)),
-    restore: os.restore.handler(({ input }) => restoreKey(parts, input)),
-    versions: os.versions.handler(({ input }) => versionsOfKey(nodesFor, input)),
-    diff: os.diff.handler(({ input }) => diffOfKey(nodesFor, input)),
-    find: os.find.handler(({ input }) => findKeys(nodesFor, input)),
-    sizes: os.sizes.handler(({ input }) => sizesOfKeys(nodesFor, input)),
-    export: os.export.handler(({ input }) => exportKeys(nodesFor, input)),
+    restore: os.restore.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => restoreKey(own, input)),
+    ),
+    versions: os.versions.handler(({ input, signal }) => allVersions(history(signal), input)),
+    diff: os.diff.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => diffOfKey(own.nodesFor, input)),
+    ),
+    find: os.find.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => findKeys(own.nodesFor, input)),
+    ),
+    sizes: os.sizes.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => sizesOfKeys(own.nodesFor, input)),
+    ),
+    export: os.export.handler(({ input, signal }) =>
+      withArchive(history(signal), input, (own) => exportKeys(own.nodesFor, input)),
+    ),
     previewImport: os.previewImport.handler(({ input }) => previewImport(parts, input)),
     import: os.import.handler(({ input }) => importBatch(parts, input)),
-    changes: os.changes.handler(({ input }) => listChanges(nodesFor, input)),
-    activity: os.activity.handler(({ input }) => activityOf(nodesFor, input)),
-    revisionAt: os.revisionAt.handler(({ input }) => revisionAt(nodesFor, input)),
-    previewUndo: os.previewUndo.handler(({ input }) => previewUndo(parts, input)),
-    undo: os.undo.handler(({ input }) => undoStep(parts, input)),
+    changes: os.changes.handler(({ input, signal }) => allChanges(history(signal), input)),
+    activity: os.activity.handler(({ input, signal }) => allActivity(history(signal), input)),
+    revisionAt: os.revisionAt.handler(({ input, signal }) => revisionAtAnyTime(history(signal), input)),
+    archiveProgress: os.archiveProgress.handler(({ input }) => archives?.progress(input.clusterId) ?? null),
+    previewUndo: os.previewUndo.handler(({ input, signal }) => previewAnyUndo(history(signal), input)),
+    undo: os.undo.handler(({ input, signal }) => anyUndoStep(history(signal), input)),
   });
 }
 

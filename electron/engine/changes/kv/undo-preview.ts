@@ -7,6 +7,7 @@ import {
   talliesBy,
   type UndoTallies,
 } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import {
   joinedSpans,
   onlyRevision,
@@ -14,23 +15,26 @@ import {
   spansText,
 } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { formatBytes, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { keyCount } from '../../../contract/change-list.ts';
+import { byText, keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { formatZonedTime } from '../../../contract/times.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
 import { askNodes } from './ask-nodes.ts';
 import { changeAt, revisionAt } from './change-list.ts';
 import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
+import { rawSelection, requirePatterns, selectedChanges } from './selection.ts';
 
 /** The kind of its entries in the audit. */
 export const UNDO_KIND = 'keysUndo';
 /** From this size on, the preview says how much it writes. */
 const MUCH_BYTES = 16 * 2 ** 20;
 const TITLED_SPANS = 3;
+const TITLED_PATTERNS = 5;
 /** Each step sends their revisions, which must fit the smallest request that a cluster can allow. */
 const MOST_PICKED = 20_000;
 
@@ -42,14 +46,17 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
   const after = moment ? (await revisionAt(nodesFor, moment)).revision : 0;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
+  // A revision that the operator names is undone whole, even if it is one of Synod's own tests.
+  const keys = rawSelection({ ...asked, ...(target.kind === 'revisions' && { hidesTestKeys: false }) });
   const { value } = await askNodes(nodes, async (client, { name }) => {
+    await requirePatterns(client, keys);
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
-    const { spans, hasUnrecorded } =
+    const { spans, hasUnrecorded, authors } =
       target.kind === 'revisions'
-        ? { spans: target.spans, hasUnrecorded: false }
-        : await spansSince(client, target, { prefix: rawOf(asked.prefix), after, seen });
+        ? { spans: target.spans, hasUnrecorded: false, authors: [] }
+        : await spansSince(client, target, { keys, after, seen });
     const last = spans.at(-1)?.[1] ?? 0;
     refuseFuture(Math.max(seen, last), { cluster, now });
     if (seen < last)
@@ -59,14 +66,13 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
         nextStep: 'Give the revision that the earlier preview named, or none.',
       });
     const only = onlyRevision(spans);
-    const change =
-      only === null ? null : await changeAt(client, only, { prefix: rawOf(asked.prefix), serializable: false });
+    const change = only === null ? null : await changeAt(client, only, { ...keys, serializable: false });
     // One change of a few keys need not go through all others.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
-    const found = await tally(client, { prefix: rawOf(prefix), spans, seen, requestBytes });
-    return { seen, spans, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
+    const found = await tally(client, { ...keys, prefix: rawOf(prefix), spans, seen, requestBytes });
+    return { seen, spans, authors, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
   });
-  const { seen, spans, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
+  const { seen, spans, authors, hasUnrecorded, change, tallies, common, bytes, weaknesses } = value;
   const title = titleOf(asked);
   const total = keysToWrite(tallies);
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
@@ -95,6 +101,8 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     plan: {
       title,
       prefix: prefix.startsWith(asked.prefix) ? prefix : asked.prefix,
+      match: asked.match,
+      hidesTestKeys: keys.hidesTestKeys,
       spans,
       seen,
       total,
@@ -102,6 +110,8 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     },
     tallies,
     change: target.kind === 'revisions' ? change : null,
+    authors,
+    notes: authors.map(({ name, changes }) => `Matched author: ${name} (${counted(changes, 'change')}).`),
     coversUndo: covered !== undefined,
   };
 }
@@ -110,16 +120,22 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
 async function spansSince(
   client: EtcdClient,
   { atUnixMs, by, onlyDeletions }: Since,
-  { prefix, after, seen }: { prefix: string; after: number; seen: number },
-): Promise<{ spans: Spans; hasUnrecorded: boolean }> {
-  if (by === '' && !onlyDeletions) return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false };
-  const filter = { prefix, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
+  { keys, after, seen }: { keys: KeySelection; after: number; seen: number },
+): Promise<{ spans: Spans; hasUnrecorded: boolean; authors: NonNullable<UndoPreview['authors']> }> {
+  if (by === '' && !onlyDeletions)
+    return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false, authors: [] };
+  const filter = { ...keys, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
   const picked: Spans = [];
+  const counts = new Map<string, number>();
   let hasUnrecorded = false;
   for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
-    const page: InspectionAnswer<'Changes'> = await client.inspect('Changes', { ...filter, upTo, limit: 1000 });
+    const page: InspectionAnswer<'Changes'> = await selectedChanges(client, { ...filter, upTo, limit: 1000 });
     if (page.oldest.revision > after + 1) throw compacted(after + 1);
-    for (const { revision } of page.changes) if (revision > after) picked.push([revision, revision]);
+    for (const { revision, stamp } of page.changes.filter((change) => change.revision > after)) {
+      picked.push([revision, revision]);
+      const name = stamp?.author.kind === 'expiry' ? 'expiry of a lease' : byText(stamp);
+      counts.set(name, (counts.get(name) ?? 0) + 1);
+    }
     if (picked.length > MOST_PICKED)
       throw new FailureError({
         kind: 'refused',
@@ -129,7 +145,11 @@ async function spansSince(
     hasUnrecorded ||= page.hasUnrecorded;
     upTo = page.next;
   }
-  return { spans: joinedSpans(picked), hasUnrecorded };
+  return {
+    spans: joinedSpans(picked),
+    hasUnrecorded,
+    authors: Array.from(counts, ([name, changes]) => ({ name, changes })),
+  };
 }
 
 /** What the undo cannot guarantee because of older nodes. */
@@ -146,7 +166,7 @@ async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]
   }
 }
 
-async function tally(client: EtcdClient, asked: { prefix: string; spans: Spans; seen: number; requestBytes: number }) {
+async function tally(client: EtcdClient, asked: KeySelection & { spans: Spans; seen: number; requestBytes: number }) {
   const sum = { tallies: noUndoTallies(), common: null as string | null, bytes: 0 };
   for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
     const request = { ...asked, from, writing: null, knowsLiveLease: true, serializable: false };
@@ -171,14 +191,16 @@ export function withRawTallies(sum: UndoTallies, raw: UndoTallies): UndoTallies 
   }));
 }
 
-function titleOf({ target, prefix }: UndoQuestion): string {
+function titleOf({ target, prefix, match = [] }: UndoQuestion): string {
+  const patterns = match.slice(0, TITLED_PATTERNS).join(' or ') + (match.length > TITLED_PATTERNS ? ' or others' : '');
+  const keys = match.length === 0 ? prefix : `${prefix || 'keys'} matching ${patterns}`;
   if (target.kind === 'since') {
-    const what = `the ${target.onlyDeletions ? 'deletions' : 'changes'} of ${prefix === '' ? 'all keys' : prefix}`;
+    const what = `the ${target.onlyDeletions ? 'deletions' : 'changes'} of ${keys || 'all keys'}`;
     return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} since ${formatZonedTime(target.atUnixMs)}`;
   }
   const { spans } = target;
   const list = spansText(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');
-  return `Undo revision${onlyRevision(spans) === null ? 's' : ''} ${list}${prefix === '' ? '' : ` for ${prefix}`}`;
+  return `Undo revision${onlyRevision(spans) === null ? 's' : ''} ${list}${keys === '' ? '' : ` for ${keys}`}`;
 }
 
 function runsOf({ returns, changes, goes }: UndoTallies): string[] {

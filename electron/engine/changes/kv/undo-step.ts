@@ -13,8 +13,9 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import { askLeader } from './ask-nodes.ts';
-import { cursorOf, rawOf, rawOfCursor } from './key-forms.ts';
+import { cursorOf, rawOfCursor } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
+import { rawSelection, requirePatterns } from './selection.ts';
 import { UNDO_KIND, withRawTallies } from './undo-preview.ts';
 import { withoutLeasedKeys, writePage } from './undo-write.ts';
 
@@ -57,11 +58,19 @@ function beginning(): UndoProgress {
 async function advance(
   client: EtcdClient,
   before: UndoProgress,
-  { plan: { prefix, spans, seen, isAtomic }, requestBytes }: { plan: UndoPlan; requestBytes: number },
+  {
+    plan: { prefix, match, hidesTestKeys = false, spans, seen, isAtomic },
+    requestBytes,
+  }: { plan: UndoPlan; requestBytes: number },
 ): Promise<UndoProgress> {
   if (spans.length === 0 || before.next === null) return { ...before, next: null };
   const beganAtMs = performance.now();
-  const where = { prefix: rawOf(prefix), from: rawOfCursor(before.next), serializable: false };
+  const where = {
+    ...rawSelection({ prefix, match, hidesTestKeys }),
+    from: rawOfCursor(before.next),
+    serializable: false,
+  };
+  await requirePatterns(client, where);
   const writing = { pageBytes: before.pageBytes, wroteAt: isAtomic ? null : before.wroteAt };
   const planned = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing, knowsLiveLease: true });
   const isOlderNode = planned.revision === undefined;

@@ -39,6 +39,7 @@ import { runDrill } from '../run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from '../run/running.ts';
 import { previewOf } from './preview.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
+import { DRILL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
 /** A closing engine keeps its connections a little longer than this. */
 const PARTING_MS = 1500;
@@ -158,7 +159,7 @@ export class Drills {
     const port = this.#port;
     const drill = this.#parse(order);
     const watch = new ClusterWatch(port, order.clusterId);
-    const prefix = `synod-drill/${holderOf(port.store)}/`;
+    const prefix = `${DRILL_PREFIX}${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
     const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
     const parts: AskParts = {

@@ -78,8 +78,8 @@ export class EtcdClient {
 
   readonly #channel: EtcdChannel;
 
-  constructor(endpoint: EtcdEndpoint, timeouts: EtcdTimeouts = DEFAULT_TIMEOUTS) {
-    this.#channel = EtcdClient.openChannel(endpoint, timeouts);
+  constructor(endpoint: EtcdEndpoint | EtcdChannel, timeouts: EtcdTimeouts = DEFAULT_TIMEOUTS) {
+    this.#channel = 'unary' in endpoint ? endpoint : EtcdClient.openChannel(endpoint, timeouts);
   }
 
   put(key: string | Uint8Array, value: string | Uint8Array): Promise<pb.PutResponse> {

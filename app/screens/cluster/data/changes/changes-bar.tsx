@@ -7,34 +7,54 @@ import { Button } from '../../../../ui/button.tsx';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { keyProblem } from '../key-problem.ts';
-import { timeText, typedTime } from './filter.ts';
+import { patternsIn, patternsProblem, timeText, typedTime } from './filter.ts';
 
 export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo: boolean; onUndo: () => void }) {
   const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
+  const match = useTyped('match', filter.match?.join(' ') ?? '');
   return (
-    <div className="flex items-start gap-3">
-      <TextField
-        type="search"
-        data-filter
-        label="Keys that start with"
-        placeholder="all keys; press / to filter"
-        className="flex-1 [&>input]:font-mono"
-        problem={keyProblem(prefix.value)}
-        {...prefix}
-      />
-      <TextField type="search" label="By" placeholder="user or address" maxLength={500} className="w-36" {...by} />
-      <TimeField name="from" label="From" placeholder="14:02, or 15m ago" unixMs={filter.fromUnixMs} />
-      <TimeField name="to" label="To" placeholder="now" unixMs={filter.toUnixMs} />
-      <div className="shrink-0 pt-[26px]">
-        <CheckField
-          label="Only deletions"
-          checked={filter.onlyDeletions}
-          onChange={(isOn) => goToQuery({ deletions: isOn ? '1' : null })}
+    <div className="flex flex-wrap items-start gap-x-3 gap-y-2">
+      <div className="flex grow basis-160 items-start gap-3">
+        <TextField
+          type="search"
+          data-filter
+          label="Keys that start with"
+          placeholder="all keys; press / to filter"
+          className="flex-1 [&>input]:font-mono"
+          problem={keyProblem(prefix.value)}
+          {...prefix}
+        />
+        <TextField
+          type="search"
+          label="Keys that match"
+          placeholder="patterns, separated by spaces: /registry/*/shop/*"
+          className="flex-2 [&>input]:font-mono"
+          problem={patternsProblem(patternsIn(match.value))}
+          {...match}
         />
       </div>
-      <Button needsEngine className="mt-[19px]" disabled={!props.mayUndo} onClick={props.onUndo}>
-        <Undo2 aria-hidden className="size-4" /> Undo to a time…
-      </Button>
+      <div className="flex items-start gap-3">
+        <TextField
+          type="search"
+          label="By"
+          placeholder="exact user or address"
+          maxLength={500}
+          className="w-44"
+          {...by}
+        />
+        <TimeField name="from" label="From" placeholder="14:02, or 15m ago" unixMs={filter.fromUnixMs} />
+        <TimeField name="to" label="To" placeholder="now" unixMs={filter.toUnixMs} />
+        <div className="shrink-0 pt-[26px]">
+          <CheckField
+            label="Only deletions"
+            checked={filter.onlyDeletions}
+            onChange={(isOn) => goToQuery({ deletions: isOn ? '1' : null })}
+          />
+        </div>
+        <Button needsEngine className="mt-[19px]" disabled={!props.mayUndo} onClick={props.onUndo}>
+          <Undo2 aria-hidden className="size-4" /> Undo to a time…
+        </Button>
+      </div>{' '}
     </div>
   );
 }

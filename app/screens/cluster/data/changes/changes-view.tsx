@@ -3,7 +3,7 @@ import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
-import type { ChangeList } from '../../../../../electron/contract/change-list.ts';
+import { type ChangeList, NONE_IN_THE_REST } from '../../../../../electron/contract/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
 import { openClusterDialog } from '../../../../actions/requests.ts';
@@ -17,6 +17,7 @@ import { Ago } from '../../../../ui/figures.tsx';
 import { IconAction } from '../../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
 import { formatCount, plural } from '../../../../words/format.ts';
+import { UnreadNote, useArchive } from '../archive.tsx';
 import { keyProblem } from '../key-problem.ts';
 import { type Source, SourceNotices } from '../no-majority.tsx';
 import { Foot } from '../panes.tsx';
@@ -25,7 +26,7 @@ import { useSettled } from '../use-settled.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
 import { ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
-import { filterIn, isFiltered, noFilter, timeText } from './filter.ts';
+import { filterIn, isFiltered, noFilter, patternsProblem } from './filter.ts';
 import { LargestDeletion } from './largest-deletion.tsx';
 import { UndoDialog } from './undo-dialog.tsx';
 import type { Undoing } from './undo-form.tsx';
@@ -42,13 +43,16 @@ export function ChangesView(source: Source) {
   const { clusterId } = cluster;
   const query = useRouteQuery();
   const filter = filterIn(useSettled(query, 200));
-  const asked = { clusterId, asKnownBy, ...filter };
+  const archive = useArchive();
+  const [isArchiveWanted, setArchiveWanted] = useState(false);
+  const readsArchive = isArchiveWanted || filter.fromUnixMs !== null || filter.toUnixMs !== null;
+  const asked = { clusterId, asKnownBy, ...filter, ...(readsArchive && { archive }) };
   const list = useInfiniteQuery(
     calls.kv.changes.infiniteOptions({
       input: (upTo: number | null) => ({ ...asked, upTo, limit: PAGE }),
       initialPageParam: null,
       getNextPageParam: ({ next }) => next,
-      enabled: keyProblem(filter.prefix) === null,
+      enabled: keyProblem(filter.prefix) === null && patternsProblem(filter.match) === null,
     }),
   );
   const pages = list.data?.pages ?? [];
@@ -64,21 +68,29 @@ export function ChangesView(source: Source) {
     }),
   );
   const largest = changes.length > 0 ? activity.data?.largest : null;
+  const reasons = new Set([...pages, activity.data].flatMap((part) => part?.unread?.reasons ?? []));
+  const unread = { ...pages.at(-1)?.unread, reasons: [...reasons] };
   const [undoing, setUndoing] = useState<Undoing | null>(null);
-  const { prefix } = filter;
-  const undo = asKnownBy === null ? (revision: number) => setUndoing({ prefix, spans: [[revision, revision]] }) : null;
+  const { prefix, match } = filter;
+  const undo =
+    asKnownBy === null ? (revision: number) => setUndoing({ prefix, match, spans: [[revision, revision]] }) : null;
   return (
     <>
       <ChangesBar filter={filterIn(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
       <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
         <SourceNotices {...source} error={list.error} onAgain={readAgain} />
         <NotRecording cluster={cluster} />
+        <UnreadNote
+          unread={unread}
+          onSearch={() => setArchiveWanted(true)}
+          className="border-b border-line px-3.5 py-2"
+        />
         {period && changes.length > 0 && activity.error === null && (
           <ActivityChart period={period} buckets={activity.data?.buckets ?? null} />
         )}
         {list.error === null && <FailureNote failure={activity.error} className="m-3" />}
         {largest && largest.deletes >= MANY_KEYS && (
-          <LargestDeletion {...{ clusterId, prefix }} change={largest} onUndo={undo} />
+          <LargestDeletion {...{ clusterId, prefix, match }} change={largest} onUndo={undo} />
         )}
         {list.isLoading && <Busy className="p-4">Reading the changes…</Busy>}
         {first !== undefined && (
@@ -131,23 +143,24 @@ export function ChangesView(source: Source) {
 /** The chart's axis: the filter's period, or else the whole history. null: no change has a time. */
 function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeList; nowUnixMs: number }): Period | null {
   const newestUnixMs = first.changes[0]?.stamp?.atUnixMs;
+  // Without a start, the chart covers only the history that the nodes have.
+  if (filter.fromUnixMs === null && (first.changes.at(-1)?.revision ?? 0) < first.oldest.revision) return null;
   const fromUnixMs = filter.fromUnixMs ?? first.oldest.atUnixMs ?? first.recordedFromUnixMs;
   if (newestUnixMs === undefined || fromUnixMs === null) return null;
   const toUnixMs = filter.toUnixMs ?? Math.max(nowUnixMs, newestUnixMs) + 1000;
+  // A longer axis would show compacted time as a time without changes.
+  if (first.oldest.isCompacted) return { fromUnixMs: Math.min(fromUnixMs, newestUnixMs), toUnixMs };
   return { fromUnixMs: filter.fromUnixMs ?? Math.min(fromUnixMs, toUnixMs - LEAST_AXIS_MS), toUnixMs };
 }
 
 /** Why the list ends here. */
 function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
-  const { oldest } = pages.at(-1) as ChangeList;
-  const time = oldest.atUnixMs === null ? '' : `, ${timeText(oldest.atUnixMs)}`;
+  const none = pages.some(({ unread }) => unread)
+    ? NONE_IN_THE_REST
+    : `No ${isFiltered(filter) ? 'such ' : ''}change is in the history.`;
   return [
-    pages.every(({ changes }) => changes.length === 0) &&
-      `No ${isFiltered(filter) ? 'such ' : ''}change is in the history.`,
+    pages.every(({ changes }) => changes.length === 0) && none,
     pages.some(({ hasUnrecorded }) => hasUnrecorded) && 'Changes without a recorded time and author are left out.',
-    oldest.isCompacted &&
-      (filter.fromUnixMs ?? 0) < (oldest.atUnixMs ?? Infinity) &&
-      `The history begins at revision ${formatCount(oldest.revision)}${time}. What was compacted is only in backups.`,
   ]
     .filter(Boolean)
     .join(' ');

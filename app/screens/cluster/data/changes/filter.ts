@@ -1,17 +1,20 @@
 /** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
+import { patternProblem } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { readTime } from '../../../../../electron/contract/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';
 import { formatClock, formatDate } from '../../../../words/format.ts';
+import { keyProblem } from '../key-problem.ts';
 
-export const noFilter = { prefix: null, by: null, from: null, to: null, deletions: null };
+export const noFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
 
 export function filterIn(query: string): ChangeFilter {
   const given = new URLSearchParams(query);
   const time = (name: string) => Date.parse(given.get(name) ?? '') || null;
   return {
     prefix: given.get('prefix') ?? '',
+    match: patternsIn(given.get('match') ?? ''),
     by: given.get('by') ?? '',
     fromUnixMs: time('from'),
     toUnixMs: time('to'),
@@ -19,8 +22,15 @@ export function filterIn(query: string): ChangeFilter {
   };
 }
 
-export function isFiltered({ prefix, by, fromUnixMs, toUnixMs, onlyDeletions }: ChangeFilter): boolean {
-  return prefix !== '' || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
+/** Patterns are separated by spaces. A space within one is written as \x20. */
+export const patternsIn = (text: string): string[] => text.split(' ').filter((pattern) => pattern !== '');
+
+export function patternsProblem(patterns: readonly string[] = []): string | null {
+  return patterns.map((one) => keyProblem(one) ?? patternProblem(one)).find((problem) => problem !== null) ?? null;
+}
+
+export function isFiltered({ prefix, match = [], by, fromUnixMs, toUnixMs, onlyDeletions }: ChangeFilter): boolean {
+  return prefix !== '' || match.length > 0 || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
 }
 
 /** In a form that `typedTime` reads. */

@@ -10,16 +10,17 @@ import { ChangeSentence } from './change-table.tsx';
 export function LargestDeletion(props: {
   clusterId: string;
   prefix: string;
+  match: string[] | undefined;
   change: ComponentProps<typeof ChangeSentence>['change'];
   /** null: the cluster cannot be written. */
   onUndo: ((revision: number) => void) | null;
 }) {
-  const { clusterId, prefix, change, onUndo } = props;
+  const { clusterId, prefix, match, change, onUndo } = props;
   const { revision } = change;
   const { data: preview } = useQuery(
     calls.kv.previewUndo.queryOptions({
       input: onUndo
-        ? { clusterId, prefix, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null }
+        ? { clusterId, prefix, match, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null }
         : skipToken,
     }),
   );

@@ -16,6 +16,7 @@ import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { plural } from '../../../../words/format.ts';
+import { ArchiveStatus, useArchive } from '../archive.tsx';
 import { KeyGroups } from '../key-groups.tsx';
 import { readAgain } from '../read-again.ts';
 import { Difference } from '../versions/difference.tsx';
@@ -36,6 +37,7 @@ export function UndoDialog(props: {
 }) {
   const { cluster, undoing } = props;
   const { clusterId } = cluster;
+  const archive = useArchive();
   const { question, form } = useQuestion(undoing);
   /** Set to go on with an undo that was stopped. */
   const [seen, setSeen] = useState<number | null>(null);
@@ -48,7 +50,7 @@ export function UndoDialog(props: {
     setStanding(null);
     let last: UndoProgress | null = null;
     try {
-      for await (last of runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why })) {
+      for await (last of runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why, archive })) {
         setStanding({ plan, last, failure: null });
         if (isStopped.current) break;
       }
@@ -69,7 +71,7 @@ export function UndoDialog(props: {
       note="This makes new writes, and can be undone too. Writes after this preview are kept."
       testId="undo-run"
       asksWhy
-      order={question && { clusterId, ...question, seen }}
+      order={question && { clusterId, ...question, seen, archive }}
       preview={{
         ask: (order, options) => calls.kv.previewUndo.call(order, options),
         busy: 'Comparing the keys with their history…',
@@ -107,6 +109,7 @@ export function UndoDialog(props: {
       ]}
     >
       {seen === null && form}
+      <ArchiveStatus clusterId={clusterId} />
     </ChangeDialog>
   );
 }
@@ -132,6 +135,11 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
           <ChangeSentence change={change} />
         </p>
       )}
+      {preview.notes?.map((note) => (
+        <p key={note} className="[overflow-wrap:anywhere]">
+          {note}
+        </p>
+      ))}
       <KeyGroups testId="undo-preview" groups={writtenFates.map((fate) => ({ ...groups[fate], ...tallies[fate] }))} />
       {change?.isOneKey && plan.total > 0 && (
         <Difference

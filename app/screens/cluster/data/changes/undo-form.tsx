@@ -6,14 +6,14 @@ import type { UndoQuestion } from '../../../../../electron/contract/key-undo.ts'
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField, useField } from '../../../../ui/field.tsx';
 import { keyProblem } from '../key-problem.ts';
-import { filterIn, timeText, typedTime } from './filter.ts';
+import { filterIn, patternsIn, patternsProblem, timeText, typedTime } from './filter.ts';
 
 /** A filter fills the form at first. */
-export type Undoing = { readonly prefix: string; readonly spans: Spans } | ChangeFilter;
+export type Undoing = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: Spans }) | ChangeFilter;
 
 interface Question {
   /** null: a field is missing or wrong. */
-  readonly question: Pick<UndoQuestion, 'prefix' | 'target'> | null;
+  readonly question: Pick<UndoQuestion, 'prefix' | 'match' | 'target'> | null;
   /** null: there is nothing to ask. */
   readonly form: ReactNode;
 }
@@ -21,6 +21,7 @@ interface Question {
 export function useQuestion(undoing: Undoing): Question {
   const first = 'spans' in undoing ? filterIn('') : undoing;
   const [prefix, by] = [useField(first.prefix), useField(first.by)];
+  const patterns = useField(first.match?.join(' ') ?? '');
   const [onlyDeletions, setOnlyDeletions] = useState(first.onlyDeletions);
   // A time is read once, when it is typed, so that "10m" does not move.
   const [{ text, time }, setTime] = useState<{ text: string; time: ReturnType<typeof typedTime> | null }>({
@@ -28,11 +29,15 @@ export function useQuestion(undoing: Undoing): Question {
     time: first.fromUnixMs,
   });
   if ('spans' in undoing)
-    return { question: { prefix: undoing.prefix, target: { kind: 'revisions', spans: undoing.spans } }, form: null };
+    return {
+      question: { prefix: undoing.prefix, match: undoing.match, target: { kind: 'revisions', spans: undoing.spans } },
+      form: null,
+    };
   const problem = keyProblem(prefix.value);
+  const match = patternsIn(patterns.value);
   const isRead = typeof time === 'number';
   const form = (
-    <div className="flex items-start gap-3">
+    <div className="flex flex-wrap items-start gap-3">
       <TextField
         label="Since"
         placeholder="14:02, or 15m ago"
@@ -53,9 +58,16 @@ export function useQuestion(undoing: Undoing): Question {
       <div className="shrink-0 pt-[26px]">
         <CheckField label="Only deletions" checked={onlyDeletions} onChange={setOnlyDeletions} />
       </div>
+      <TextField
+        label="Keys that match"
+        placeholder="patterns, separated by spaces"
+        className="w-full [&>input]:font-mono"
+        problem={patternsProblem(match)}
+        {...patterns}
+      />
     </div>
   );
-  if (!isRead || problem !== null) return { question: null, form };
+  if (!isRead || problem !== null || patternsProblem(match) !== null) return { question: null, form };
   const target = { kind: 'since', atUnixMs: time, by: by.value, onlyDeletions } as const;
-  return { question: { prefix: prefix.value, target }, form };
+  return { question: { prefix: prefix.value, match, target }, form };
 }

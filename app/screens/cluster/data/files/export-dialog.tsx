@@ -9,6 +9,7 @@ import { Sentences } from '../../../../ui/sentences.tsx';
 import { formatCount, plural } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
 import type { ShownKeys } from '../keys-view.tsx';
+import { useArchive } from '../archive.tsx';
 
 /** Saves the keys of a prefix as JSON. Nothing is saved unless all of them were read. */
 export function ExportDialog(
@@ -18,13 +19,14 @@ export function ExportDialog(
   const [prefix, setPrefix] = useState(props.shown?.prefix ?? '');
   const revision = props.shown?.revision ?? null;
   const [progress, setProgress] = useState('');
+  const archive = useArchive();
   const isStopped = useRef(false);
   const save = async (prefix: string) => {
     isStopped.current = false;
     setProgress('Reading the first keys…');
     const parts: Blob[] = [];
     let last = { keys: 0, revision: 0 };
-    const asked = { clusterId, cluster, asKnownBy, prefix, revision };
+    const asked = { clusterId, cluster, asKnownBy, prefix, revision, archive };
     for await (const part of exportParts((page) => calls.kv.export.call(page), asked)) {
       if (isStopped.current) return null;
       parts.push(new Blob([part.text]));

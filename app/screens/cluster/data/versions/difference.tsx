@@ -5,12 +5,13 @@ import { Busy } from '../../../../ui/busy.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
+import { useArchive } from '../archive.tsx';
 
 const looks = { same: '', removed: 'bg-badwash', added: 'bg-okwash', gap: 'font-sans text-faint' };
 
 /** The lines in which a key's values at two revisions differ. They start with + or -, so colour is not needed. */
 export function Difference({ asked, className }: { asked: KeyDiffRequest; className?: string }) {
-  const { data, error } = useQuery(calls.kv.diff.queryOptions({ input: asked }));
+  const { data, error } = useQuery(calls.kv.diff.queryOptions({ input: { ...asked, archive: useArchive() } }));
   if (error !== null) return <FailureNote failure={error} />;
   if (data === undefined) return <Busy>Comparing…</Busy>;
   if (data.lines.length === 0) return <p className="text-dim">{withoutLines(data)}</p>;

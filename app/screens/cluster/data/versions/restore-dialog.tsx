@@ -7,6 +7,7 @@ import { Sentences } from '../../../../ui/sentences.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { keyChange, readAgain } from '../read-again.ts';
 import { Difference } from './difference.tsx';
+import { useArchive } from '../archive.tsx';
 
 export interface RestoreTarget extends ChangedCluster {
   readonly key: string;
@@ -29,6 +30,7 @@ export function RestoreDialog({
   onRenew: (() => void) | null;
 }) {
   const { clusterId, key, newest, version } = target;
+  const archive = useArchive();
   const isDeleted = newest.version === 0;
   const seenRevision = isDeleted ? 0 : newest.revision;
   return (
@@ -40,7 +42,7 @@ export function RestoreDialog({
       title={isDeleted ? 'Bring back a deleted key' : 'Go back to an earlier value'}
       verb={isDeleted ? 'Bring it back' : 'Go back'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
-      run={(order, { why }) => calls.kv.restore.call({ ...order, why }).finally(readAgain)}
+      run={(order, { why }) => calls.kv.restore.call({ ...order, why, archive }).finally(readAgain)}
       onDone={props.onRestored}
       renderWayOut={({ kind }, startOver) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (

@@ -23,9 +23,9 @@ import type { StoredMember } from '../../../state/store/records.ts';
 import type { Followed } from '../../runner/follow.ts';
 import { followWork, isTooBusyToTell, sayWork, type Watched } from '../../runner/work-watch.ts';
 import { notServing } from './not-serving.ts';
+import { VERIFY_PREFIX } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
 const RETRY_MS = 100;
-const KEY_PREFIX = 'synod/verify/';
 
 /**
  * Waits until a quorum follows one leader, including the node `including`. Throws FailureError `noQuorum` with the
@@ -106,7 +106,7 @@ export async function verifyServing(
   signal: AbortSignal,
 ): Promise<StepResult> {
   const clients = ways.map((way) => ({ member: way.member, client: new EtcdClient(way) }));
-  const probe = { key: `${KEY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
+  const probe = { key: `${VERIFY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
   const trying = { signal, renew: wayToRenew(cluster.name, keys) };
   const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
   let isRemoved = false;

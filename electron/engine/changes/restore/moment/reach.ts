@@ -1,7 +1,12 @@
 /** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
 import { join } from 'node:path';
 import type { BackupNote } from '../../../../../cluster-node/shared/contract/services/backups.ts';
-import type { ReplayOutcome, RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import type {
+  ReplayJob,
+  ReplayOutcome,
+  RestoreTarget,
+  UnusableFile,
+} from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import type { ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
@@ -10,13 +15,13 @@ import { fetchPieces, fetchSnapshot, type Trouble, type Work } from './fetch.ts'
 import { notRead, type Placed, type Stored } from './find-store.ts';
 import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './refusals.ts';
 import { type Route, routeTo } from './pure/route.ts';
-import { runReplay } from './replay-process.ts';
+import { type ReplayWatch, runReplay } from './replay-process.ts';
 
 /** After so many files, it is the store that fails. */
 const MOST_UNREAD = 3;
 const MOST_DOUBTS = 10;
 
-type File = Placed<BackupNote | ListedPiece>;
+export type StoredFile = Placed<BackupNote | ListedPiece>;
 type Way = Route<Placed<BackupNote>, Placed<ListedPiece>>;
 type SnapshotOf = (backup: Placed<BackupNote>, to: string) => ReturnType<typeof fetchSnapshot>;
 export type Description = Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>;
@@ -34,29 +39,42 @@ interface Order {
   readonly to: string;
 }
 
-type Attempt =
-  | Extract<ReplayOutcome, { kind: 'notRecorded' }>
-  | (Extract<ReplayOutcome, { kind: 'reached' }> & { readonly nodeVersion: string })
-  /** `trouble` null: the file is good, but not for this target. */
-  | { readonly kind: 'leaveOut'; readonly file: File; readonly trouble: Trouble | null };
+/** `trouble` null: the file is good, but not for this target. */
+interface LeftOut {
+  readonly kind: 'leaveOut';
+  readonly file: StoredFile;
+  readonly trouble: Trouble | null;
+}
+
+interface Replayer<Outcome> {
+  readonly snapshotOf: SnapshotOf;
+  readonly run: (
+    job: Pick<ReplayJob, 'snapshot' | 'files' | 'identity'>,
+    watch: ReplayWatch,
+  ) => Promise<Outcome | UnusableFile>;
+}
 
 /** Throws FailureError `noSuchMoment`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
 export async function reach(all: Stored, order: Order, work: Work): Promise<Reached> {
-  const { target } = order;
+  const { resources, target, to } = order;
   const wanted = { clusterName: all.clusterName, target };
-  const leftOut = new Set<File>();
+  const leftOut = new Set<StoredFile>();
   /** The keys are names, because each host may show the same file. */
   const flaws = new Map<string, Flaw>();
   const unread = new Set<string>();
   // A bad piece must not make a large backup cross a thin line again.
-  let last: { backup: File; content: ReturnType<typeof fetchSnapshot> } | undefined;
+  let last: { backup: StoredFile; content: ReturnType<typeof fetchSnapshot> } | undefined;
   const snapshotOf: SnapshotOf = (backup, to) =>
     (last = last?.backup === backup ? last : { backup, content: fetchSnapshot(backup, to, work) }).content;
   for (;;) {
-    const kept = <T extends File>(files: readonly T[]) => files.filter((one) => !leftOut.has(one));
+    const kept = <T extends StoredFile>(files: readonly T[]) => files.filter((one) => !leftOut.has(one));
     const way = routeTo(target, { all, usable: { backups: kept(all.backups), pieces: kept(all.pieces) } });
     if (way.kind !== 'route') throw noSuchMoment(wanted, way, [...flaws.values()]);
-    const result = await attempt(way, { ...order, snapshotOf }, work);
+    const result = await replayRoute<Exclude<ReplayOutcome, UnusableFile>>(
+      way,
+      { snapshotOf, run: (job, watch) => runReplay(resources, { ...job, target, to }, watch) },
+      work,
+    );
     if (result.kind === 'notRecorded') throw notRecorded(wanted, result.revision);
     if (result.kind === 'reached') {
       const { slot, revision, pieces, revisionAtUnixMs, nodeVersion } = result;
@@ -76,17 +94,24 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Reac
     leftOut.add(file);
     if (trouble === null) continue;
     if (trouble.isUnread && unread.add(file.name).size >= MOST_UNREAD) throw notRead(file.place, trouble.reason);
-    const location = `${file.place.location}/${file.name}`;
-    flaws.set(file.name, { kind: 'lastSlot' in file ? 'badPiece' : 'badBackup', location, reason: trouble.reason });
+    flaws.set(file.name, flawOf(file, trouble));
   }
 }
 
-async function attempt(
-  { backup, pieces }: Way,
-  order: Order & { snapshotOf: SnapshotOf },
+export function flawOf(file: StoredFile, { reason }: Trouble): Flaw {
+  return {
+    kind: 'lastSlot' in file ? 'badPiece' : 'badBackup',
+    location: `${file.place.location}/${file.name}`,
+    reason,
+  };
+}
+
+/** Fetches a backup and its segments, and replays them. Throws FailureError `identityNeeded`, `notReplayed`. */
+export async function replayRoute<Outcome extends { readonly kind: 'reached' | 'notRecorded' | 'loaded' }>(
+  { backup, pieces }: Pick<Way, 'backup' | 'pieces'>,
+  { snapshotOf, run }: Replayer<Outcome>,
   work: Work,
-): Promise<Attempt> {
-  const { resources, target, to, snapshotOf } = order;
+): Promise<(Outcome & { readonly nodeVersion: string }) | LeftOut> {
   const { folder, identity, signal, show } = work;
   const encrypted = [backup, ...pieces].find(({ isEncrypted }) => isEncrypted);
   if (encrypted !== undefined && identity === '') throw needsIdentity(encrypted.name);
@@ -104,7 +129,7 @@ async function attempt(
     const text = `replaying the log: ${done.toLocaleString('en-US')} of ${entries.toLocaleString('en-US')} entries`;
     show(() => ({ text, fraction: done / entries }));
   };
-  const outcome = await runReplay(resources, { snapshot, files, identity, target, to }, { signal, onSlot });
+  const outcome = await run({ snapshot, files, identity }, { signal, onSlot });
   switch (outcome.kind) {
     case 'snapshotTooLate':
       return { kind: 'leaveOut', file: backup, trouble: null };
@@ -113,7 +138,7 @@ async function attempt(
     case 'badPiece':
       return { kind: 'leaveOut', file: pieces[outcome.index] ?? backup, trouble: outcome };
     case 'notRecorded':
-      return outcome;
+    case 'loaded':
     case 'reached':
       return { ...outcome, nodeVersion: 'nodeVersion' in content ? content.nodeVersion : '' };
   }

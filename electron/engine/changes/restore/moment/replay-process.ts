@@ -1,45 +1,73 @@
-/** Runs `synod-node replay`. A process of its own holds all keys in memory, and the engine does not link the node's machine. */
+/** Runs `synod-node replay` or `history`. A process of its own holds all keys in memory, and the engine does not link the node's machine. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import type * as z from 'zod';
 import {
   type ReplayJob,
   type ReplayOutcome,
-  replayLineSchema,
+  replayOutcomeSchema,
+  replayProgressSchema,
 } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 
+export type ReplayProgram = Pick<EngineResources, 'nodeExecutable' | 'nodeBundlePath'>;
+
+export interface ReplayWatch {
+  readonly signal: AbortSignal;
+  readonly onSlot: (slot: number) => void;
+}
+
 /** The process has ended when this settles. Throws FailureError `notReplayed`. */
-export async function runReplay(
-  { nodeExecutable, nodeBundlePath }: Pick<EngineResources, 'nodeExecutable' | 'nodeBundlePath'>,
-  job: ReplayJob,
-  { signal, onSlot }: { readonly signal: AbortSignal; readonly onSlot: (slot: number) => void },
-): Promise<ReplayOutcome> {
-  const child = spawn(nodeExecutable, [nodeBundlePath, 'replay'], { signal, windowsHide: true });
+export async function runReplay(program: ReplayProgram, job: ReplayJob, watch: ReplayWatch): Promise<ReplayOutcome> {
+  const child = startReplay(program, 'replay');
+  return await child.ask(job, replayOutcomeSchema, watch).finally(child.end);
+}
+
+export function startReplay({ nodeExecutable, nodeBundlePath }: ReplayProgram, command: 'replay' | 'history') {
+  const child = spawn(nodeExecutable, [nodeBundlePath, command], { windowsHide: true });
   let notStarted = '';
   child.on('error', ({ message }) => (notStarted = message));
-  const closed = new Promise((resolve) => child.on('close', resolve));
+  child.stdin.on('error', () => undefined);
+  const closed = new Promise<void>((resolve) => child.on('close', () => resolve()));
   const said = text(child.stderr).catch(() => '');
-  child.stdin.on('error', () => undefined).end(JSON.stringify(job));
-  let outcome: ReplayOutcome | undefined;
-  for await (const printed of createInterface(child.stdout)) {
-    const line = replayLineSchema.parse(JSON.parse(printed));
-    if (line.kind === 'progress') onSlot(line.slot);
-    else outcome = line;
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const kill = () => void child.kill();
+
+  /** Sends one line and reads its answer. Aborting ends the process. Throws FailureError `notReplayed`. */
+  async function ask<T>(request: object, schema: z.ZodType<T>, watch?: ReplayWatch): Promise<T> {
+    watch?.signal.throwIfAborted();
+    watch?.signal.addEventListener('abort', kill);
+    child.stdin.write(`${JSON.stringify(request)}\n`);
+    try {
+      for (let next = await lines.next(); !next.done; next = await lines.next()) {
+        const line: unknown = JSON.parse(next.value);
+        const progress = replayProgressSchema.safeParse(line);
+        if (!progress.success) return schema.parse(line);
+        watch?.onSlot(progress.data.slot);
+      }
+    } finally {
+      watch?.signal.removeEventListener('abort', kill);
+    }
+    const [stderr] = await Promise.all([said, closed]);
+    watch?.signal.throwIfAborted();
+    const ended = `it ended with ${child.signalCode ?? child.exitCode}`;
+    const cause = notStarted || (child.signalCode === null && stderr.trim().split('\n').at(-1)) || ended;
+    throw new FailureError({
+      kind: 'notReplayed',
+      command: `${nodeExecutable} ${nodeBundlePath} ${command}`,
+      exitCode: child.exitCode,
+      stderr,
+      message: `This computer could not replay the log: ${cause}. Nothing was changed.`,
+      nextStep:
+        'It needs as much memory as a node, and space in the state folder for the log and twice the backup. Make room, then run this again.',
+    });
   }
-  const [stderr] = await Promise.all([said, closed]);
-  signal.throwIfAborted();
-  if (outcome !== undefined) return outcome;
-  const ended = `it ended with ${child.signalCode ?? child.exitCode}`;
-  const cause = notStarted || (child.signalCode === null && stderr.trim().split('\n').at(-1)) || ended;
-  throw new FailureError({
-    kind: 'notReplayed',
-    command: `${nodeExecutable} ${nodeBundlePath} replay`,
-    exitCode: child.exitCode,
-    stderr,
-    message: `This computer could not replay the log: ${cause}. Nothing was changed.`,
-    nextStep:
-      'It needs as much memory as a node, and space in the state folder for the log and twice the backup. Make room, then run this again.',
-  });
+
+  const end = () => {
+    kill();
+    return closed;
+  };
+  return { ask, end, closed };
 }

@@ -6,7 +6,7 @@ import type { Piece } from '../../../../../../cluster-node/shared/contract/servi
 import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 
 /** A write has the time at which it arrived, and may be chosen this much later. */
-const IN_FLIGHT_MS = 10_000;
+export const IN_FLIGHT_MS = 10_000;
 
 type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId'>;
 
@@ -39,15 +39,20 @@ export interface NoRoute {
 }
 
 /** The backup of an earlier release names no generation, and stands alone. */
-function markOfBackup({ name, generationId = name, createdAtUnixMs, revision, slot = 0 }: Note): Mark {
+export function markOfBackup({ name, generationId = name, createdAtUnixMs, revision, slot = 0 }: Note): Mark {
   return { generationId, atUnixMs: createdAtUnixMs, revision, slot };
 }
 
-function markOfPiece({ generationId, untilUnixMs, revision, lastSlot }: Piece): Mark {
+export function markOfPiece({ generationId, untilUnixMs, revision, lastSlot }: Piece): Mark {
   return { generationId, atUnixMs: untilUnixMs, revision, slot: lastSlot };
 }
 
 const inLog = (a: Mark, b: Mark) => a.slot - b.slot || a.atUnixMs - b.atUnixMs;
+
+/** In the order of the log. */
+export function marksOf({ backups, pieces }: Holdings): Mark[] {
+  return [...backups.map(markOfBackup), ...pieces.map(markOfPiece)].sort(inLog);
+}
 
 /** Negative: the mark is before the target. */
 function compared(mark: Mark, target: RestoreTarget): number {
@@ -56,8 +61,8 @@ function compared(mark: Mark, target: RestoreTarget): number {
 }
 
 /** The marks of the generation that served at the target, in the order of its log. Empty: none is known to have. */
-export function generationAt(target: RestoreTarget, { backups, pieces }: Holdings): Mark[] {
-  const marks = [...backups.map(markOfBackup), ...pieces.map(markOfPiece)].sort(inLog);
+export function generationAt(target: RestoreTarget, holdings: Holdings): Mark[] {
+  const marks = marksOf(holdings);
   const lastUnixMs = marks.reduce((last, { atUnixMs }) => Math.max(last, atUnixMs), 0);
   // A generation that was abandoned has a high number, but took no write, and the one before it went on.
   const mayBeLatest = (own: Mark[]) =>

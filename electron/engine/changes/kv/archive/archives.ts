@@ -1,0 +1,239 @@
+/** Loads parts of the clusters' archived history, one at a time, and keeps the latest ones for further requests. */
+import { hash } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { totalmem } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { KeySelection } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
+import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { HistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
+import { formatZonedTime } from '../../../../contract/times.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { needsIdentity } from '../../backup/age.ts';
+import { fetchSnapshot, type Progress, type Work } from '../../restore/moment/fetch.ts';
+import { findStored, notRead, type Stored } from '../../restore/moment/find-store.ts';
+import type { MomentParts } from '../../restore/moment/moments.ts';
+import { flawOf, replayRoute, type StoredFile } from '../../restore/moment/reach.ts';
+import type { Flaw } from '../../restore/moment/refusals.ts';
+import type { ReplayProgram } from '../../restore/moment/replay-process.ts';
+import { type Archived, gapIn, isBehind, type Revisions, routeOver } from './coverage.ts';
+import { type HistoryProcess, type Started, startHistory } from './history-process.ts';
+
+const POLL_MS = 2000;
+/** Nodes archive a segment every 30 seconds, so this allows for one failed attempt. */
+const MAX_POLLS = 38;
+/** After this many unreadable files, the destination itself is failing. */
+const MAX_UNREAD = 3;
+const IDLE_MS = 600_000;
+const NARROW_AT_BYTES = 512 * 2 ** 20;
+
+export interface ArchiveParts {
+  /** null: the cluster has no backup destination. */
+  readonly describe: (clusterId: string) => { generationId: string; isArchiving: boolean } | null;
+  readonly list: (clusterId: string) => Promise<Stored>;
+  readonly inFolder: <T>(work: (folder: string) => Promise<T>) => Promise<T>;
+  /** Waits before the destination is listed again. */
+  readonly pause: (signal: AbortSignal) => Promise<void>;
+  readonly program: ReplayProgram;
+  readonly memory: HistoryJob['memory'];
+}
+
+export function archiveParts(parts: MomentParts): ArchiveParts {
+  const maxBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
+  return {
+    describe(clusterId) {
+      const cluster = parts.store.cluster(clusterId);
+      const isArchiving = cluster.settings?.recordChanges === true;
+      return cluster.duties?.backups?.store ? { generationId: generationIdOf(cluster), isArchiving } : null;
+    },
+    list: (cluster) => findStored(parts, { cluster, target: { kind: 'latest' } }),
+    inFolder: (work) => parts.fetched.inFolder(work),
+    pause: (signal) => sleep(POLL_MS, undefined, { signal }),
+    program: parts.resources,
+    memory: { narrowAtBytes: Math.min(NARROW_AT_BYTES, maxBytes / 2), maxBytes },
+  };
+}
+
+/** What one call of a shell reads. */
+export interface ArchiveRequest {
+  readonly clusterId: string;
+  readonly identity: string;
+  readonly keys: KeySelection;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface Cached {
+  readonly history: HistoryProcess;
+  /** The generation and a digest of the secret key, so that nobody reads decrypted values without that key. */
+  readonly owner: string;
+  readonly keys: KeySelection;
+  users: number;
+  idle?: NodeJS.Timeout;
+}
+
+export class Archives {
+  readonly #parts: ArchiveParts;
+  readonly #cached = new Set<Cached>();
+  /** The first readable revision of each backup that was loaded, by name. */
+  readonly #backupFrom = new Map<string, number>();
+  readonly #progress = new Map<string, () => Progress>();
+  readonly #closing = new AbortController();
+  #loading: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: ArchiveParts) {
+    this.#parts = parts;
+  }
+
+  has(clusterId: string): boolean {
+    return this.#parts.describe(clusterId) !== null;
+  }
+
+  progress(clusterId: string): Progress | null {
+    return this.#progress.get(clusterId)?.() ?? null;
+  }
+
+  async list(clusterId: string): Promise<Archived> {
+    const all = await this.#parts.list(clusterId);
+    const current = this.#parts.describe(clusterId)?.generationId ?? clusterId;
+    return {
+      ...all,
+      backups: all.backups.filter(({ generationId }) => generationId === current),
+      pieces: all.pieces.filter(({ generationId }) => generationId === current),
+      hasEarlierGeneration: parseGenerationId(current).number > 1,
+    };
+  }
+
+  /** Throws ArchiveGap, and FailureError `identityNeeded`, `folderNotRead`, `notReplayed`. */
+  async use<T>(wanted: ArchiveRequest & Revisions, read: (history: HistoryProcess) => Promise<T>): Promise<T> {
+    const cached = this.#take(wanted) ?? (await this.#inTurn(wanted));
+    try {
+      return await read(cached.history);
+    } finally {
+      if (--cached.users === 0) cached.idle = setTimeout(() => void this.#drop(cached), IDLE_MS).unref();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([...this.#cached].map((one) => this.#drop(one)));
+  }
+
+  #labelsOf({ clusterId, identity, keys }: ArchiveRequest) {
+    const owner = `${this.#parts.describe(clusterId)?.generationId} ${hash('sha256', identity)}`;
+    return { owner, keys };
+  }
+
+  #take(wanted: ArchiveRequest & Revisions): Cached | null {
+    const { owner, keys } = this.#labelsOf(wanted);
+    for (const one of this.#cached) {
+      const { from, upTo, isNarrowed } = one.history.loaded;
+      if (one.owner !== owner || from > wanted.from || upTo < wanted.upTo || (isNarrowed && !includes(one.keys, keys)))
+        continue;
+      clearTimeout(one.idle);
+      one.users++;
+      return one;
+    }
+    return null;
+  }
+
+  #drop(cached: Cached): Promise<void> {
+    clearTimeout(cached.idle);
+    this.#cached.delete(cached);
+    return cached.history.end();
+  }
+
+  #inTurn(wanted: ArchiveRequest & Revisions): Promise<Cached> {
+    const loaded = this.#loading.then(() => this.#take(wanted) ?? this.#add(wanted));
+    this.#loading = loaded.catch(() => undefined);
+    return loaded;
+  }
+
+  async #add(wanted: ArchiveRequest & Revisions): Promise<Cached> {
+    const { clusterId, identity } = wanted;
+    const signal = AbortSignal.any([this.#closing.signal, ...(wanted.signal ? [wanted.signal] : [])]);
+    signal.throwIfAborted();
+    const labels = this.#labelsOf(wanted);
+    const show: Work['show'] = (progress) => this.#progress.set(clusterId, progress);
+    try {
+      const all = await this.#listUpTo(wanted, { signal, show });
+      const history = await this.#parts.inFolder((folder) =>
+        this.#load(wanted, all, { folder, identity, signal, show }).finally(() =>
+          rm(folder, { recursive: true, force: true }),
+        ),
+      );
+      const cached = { history, ...labels, users: 1 };
+      this.#cached.add(cached);
+      void history.closed.then(() => this.#drop(cached));
+      return cached;
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure.kind !== 'identityNeeded') throw error;
+      const message =
+        identity === '' ? 'The compacted history is in the archived log, which is encrypted.' : failure.message;
+      throw new FailureError({
+        ...failure,
+        message,
+        nextStep: 'Give the secret key that the backups are encrypted to.',
+      });
+    } finally {
+      this.#progress.delete(clusterId);
+    }
+  }
+
+  /** A client may compact revisions before the nodes have archived them. They arrive with the next segment. */
+  async #listUpTo(
+    { clusterId, upTo, identity }: ArchiveRequest & Revisions,
+    { signal, show }: Pick<Work, 'signal' | 'show'>,
+  ) {
+    show(() => ({ text: 'listing the backup destination', fraction: null }));
+    for (let polls = 0; ; polls++) {
+      const all = await this.list(clusterId);
+      const [backup] = all.backups;
+      if (identity === '' && backup && all.backups.every(({ isEncrypted }) => isEncrypted))
+        throw needsIdentity(backup.name);
+      if (!isBehind(all, upTo) || polls === MAX_POLLS || !this.#parts.describe(clusterId)?.isArchiving) return all;
+      show(() => ({ text: `waiting for the nodes to archive revision ${upTo}`, fraction: null }));
+      await this.#parts.pause(signal);
+    }
+  }
+
+  /** A file that turns out to be bad is left out, and the route is chosen again. */
+  async #load(wanted: ArchiveRequest & Revisions, all: Archived, work: Work): Promise<HistoryProcess> {
+    const { program, memory } = this.#parts;
+    const { from } = wanted;
+    const keys = { ...wanted.keys, hidesTestKeys: false };
+    const flaws = new Map<StoredFile, Flaw>();
+    const unread = new Set<string>();
+    for (;;) {
+      const intact = <T extends StoredFile>(files: readonly T[]) => files.filter((file) => !flaws.has(file));
+      const usable = { ...all, backups: intact(all.backups), pieces: intact(all.pieces) };
+      const gap = () => gapIn(wanted, { all, usable, flaws: [...flaws.values()] });
+      const route = routeOver(wanted, usable);
+      if (route === null || (this.#backupFrom.get(route.backup.name) ?? 0) > from) throw gap();
+      await Promise.all([...this.#cached].filter(({ users }) => users === 0).map((one) => this.#drop(one)));
+      const since = `from ${formatZonedTime(route.backup.createdAtUnixMs)}`;
+      const dated = ({ text, fraction }: Progress) => ({ text: `${since}, ${text}`, fraction });
+      const own: Work = { ...work, show: (progress) => work.show(() => dated(progress())) };
+      const result = await replayRoute<Started>(
+        route,
+        {
+          snapshotOf: (backup, to) => fetchSnapshot(backup, to, own),
+          run: (job, watch) => startHistory(program, { ...job, keys, from, memory }, watch),
+        },
+        own,
+      );
+      if (result.kind === 'loaded') {
+        this.#backupFrom.set(route.backup.name, result.history.loaded.backupFrom);
+        return result.history;
+      }
+      const { file, trouble } = result;
+      if (trouble === null) throw gap();
+      if (trouble.isUnread && unread.add(file.name).size >= MAX_UNREAD) throw notRead(file.place, trouble.reason);
+      flaws.set(file, flawOf(file, trouble));
+    }
+  }
+}
+
+function includes({ prefix, match = [] }: KeySelection, { match: wanted = [], ...inner }: KeySelection): boolean {
+  const hasPatterns = match.length === 0 || (wanted.length > 0 && wanted.every((one) => match.includes(one)));
+  return hasPatterns && inner.prefix.startsWith(prefix);
+}

@@ -1,0 +1,113 @@
+/** Where the nodes' history ends, and what the calls that read beyond it have in common. */
+import type { ChangeList } from '../../../../contract/change-list.ts';
+import type { ArchiveAccess } from '../../../../contract/kv.ts';
+import { formatZonedTime } from '../../../../contract/times.ts';
+import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
+import type { EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { askNodes } from '../ask-nodes.ts';
+import type { DataParts } from '../nodes-to-ask.ts';
+import { anyChange, rawSelection } from '../selection.ts';
+import type { ArchiveRequest, Archives } from './archives.ts';
+import type { HistoryProcess } from './history-process.ts';
+
+/** The parts for one call. */
+export interface HistoryParts extends DataParts {
+  readonly archives: Archives | null;
+  readonly signal: AbortSignal | undefined;
+}
+
+export interface Asked {
+  readonly clusterId: string;
+  readonly asKnownBy?: string | null;
+  readonly archive?: ArchiveAccess | undefined;
+  readonly key?: string;
+  readonly prefix?: string | undefined;
+  readonly match?: string[] | undefined;
+}
+
+export interface Archive {
+  readonly archives: Archives;
+  readonly request: ArchiveRequest;
+}
+
+/** null: the cluster has no archive, or the call does not allow reading it. */
+export function archiveFor({ archives, signal }: HistoryParts, asked: Asked): Archive | null {
+  const { clusterId, archive, key = '', prefix = key, match } = asked;
+  if (archive === undefined || !archives?.has(clusterId)) return null;
+  const keys = rawSelection({ prefix, match });
+  return { archives, request: { clusterId, identity: archive.identity ?? '', keys, signal } };
+}
+
+export interface Compaction {
+  /** The first revision that can be read. What that revision changed is no longer known. */
+  readonly revision: number;
+  /** The time of that revision. null: not recorded. */
+  readonly atUnixMs: number | null;
+  /** The history has all changes after this time. */
+  readonly completeAfterUnixMs: number;
+}
+
+/** null: nothing was compacted. */
+export function compactionIn(list: Pick<ChangeList, 'oldest' | 'recordedFromUnixMs' | 'revision'>): Compaction | null {
+  const { oldest, recordedFromUnixMs } = list;
+  if (!oldest.isCompacted) return null;
+  const isRecorded = oldest.atUnixMs !== null || oldest.revision > list.revision;
+  return {
+    revision: oldest.revision - 1,
+    atUnixMs: isRecorded ? recordedFromUnixMs : null,
+    completeAfterUnixMs: recordedFromUnixMs ?? Infinity,
+  };
+}
+
+/** The node's revision and its last compaction. */
+export async function historyEnds(client: EtcdClient, serializable: boolean) {
+  const list = await client.inspect('Changes', { ...anyChange, prefix: '', upTo: 0, limit: 1, serializable });
+  return { revision: list.revision, compaction: compactionIn(list) };
+}
+
+/** null also for nodes before 0.4.0, which cannot tell. */
+export async function lastCompaction({ nodesFor }: DataParts, asked: Asked): Promise<Compaction | null> {
+  try {
+    const ends = await askNodes(await nodesFor(asked), (client) => historyEnds(client, Boolean(asked.asKnownBy)));
+    return ends.value.compaction;
+  } catch (error) {
+    if (error instanceof FailureError && error.failure.kind === 'nodeTooOld') return null;
+    throw error;
+  }
+}
+
+export function describeCompaction({ revision, atUnixMs }: Compaction, { isArchived = false } = {}): string {
+  // Rounded up, so that the time works when it is typed.
+  const time = atUnixMs === null ? null : formatZonedTime(Math.ceil(atUnixMs / 1000) * 1000);
+  const rest = isArchived
+    ? 'The archived log was not searched'
+    : 'There is no archived log, so earlier changes are unknown';
+  return `The history was compacted up to ${time === null ? `revision ${revision}` : `${time}, revision ${revision}`}. ${rest}.`;
+}
+
+export function notArchived(compaction: Compaction): FailureError {
+  return new FailureError({
+    kind: 'noSuchRevision',
+    message: describeCompaction(compaction),
+    nextStep:
+      'Choose that point or a later one. Older values are only in backups. To keep the history in future, configure a backup destination.',
+    remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
+  });
+}
+
+export const isCompacted = (error: unknown): boolean => error instanceof EtcdCallError && error.refusal === 'compacted';
+
+/** Returns parts whose calls go through `route`, which is given each connection to a node. */
+export function routed(parts: DataParts, route: (node: EtcdChannel) => EtcdChannel['unary']): DataParts {
+  const through = (node: EtcdChannel): EtcdChannel => ({
+    unary: route(node),
+    stream: (path, message) => node.stream(path, message),
+    close: () => node.close(),
+  });
+  return { ...parts, nodesFor: async (about) => ({ ...(await parts.nodesFor(about)), through }) };
+}
+
+export function answeredFrom(history: HistoryProcess, parts: DataParts): DataParts {
+  return routed(parts, () => (path, message) => history.unary(path, message));
+}

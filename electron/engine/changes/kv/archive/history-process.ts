@@ -1,0 +1,65 @@
+/** A running `synod-node history`, which holds a part of the archived history in memory. */
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  type HistoryJob,
+  type HistoryRequest,
+  historyAnswerSchema,
+  historyOutcomeSchema,
+  type LoadedHistory,
+} from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
+import type { UnusableFile } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import { errorOfStatus } from '../../../hosts/etcd/call-error.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { type ReplayProgram, type ReplayWatch, startReplay } from '../../restore/moment/replay-process.ts';
+
+type Child = ReturnType<typeof startReplay>;
+
+export class HistoryProcess {
+  /** `upTo` grows when changes are appended. */
+  readonly loaded: LoadedHistory;
+  readonly end: Child['end'];
+  readonly closed: Child['closed'];
+  readonly #ask: Child['ask'];
+
+  constructor({ ask, end, closed }: Child, loaded: LoadedHistory) {
+    [this.#ask, this.end, this.closed, this.loaded] = [ask, end, closed, loaded];
+  }
+
+  /** Like a call to a node. */
+  unary(path: string, message: Uint8Array): Promise<Uint8Array> {
+    return this.send({ kind: 'call', path, message: Buffer.from(message).toString('base64') });
+  }
+
+  async send(request: HistoryRequest): Promise<Uint8Array> {
+    const { code, message, upTo } = await this.#ask(request, historyAnswerSchema);
+    this.loaded.upTo = upTo;
+    if (code === 0) return Buffer.from(message, 'base64');
+    throw errorOfStatus({ 'grpc-status': String(code), 'grpc-message': message }, 'the archived log');
+  }
+}
+
+export interface Started {
+  readonly kind: 'loaded';
+  readonly history: HistoryProcess;
+}
+
+/** Throws FailureError `notReplayed`. */
+export async function startHistory(
+  program: ReplayProgram,
+  job: HistoryJob,
+  watch: ReplayWatch,
+): Promise<Started | UnusableFile> {
+  const child = startReplay(program, 'history');
+  const outcome = await child.ask(job, historyOutcomeSchema, watch).catch(async (error: unknown) => {
+    await child.end();
+    throw error;
+  });
+  if (outcome.kind === 'loaded') return { kind: 'loaded', history: new HistoryProcess(child, outcome) };
+  await child.end();
+  if (outcome.kind !== 'tooLarge') return outcome;
+  throw new FailureError({
+    kind: 'notReplayed',
+    message: `The database and the history of the selected keys need more than ${formatBytes(job.memory.maxBytes)} of memory on this computer.`,
+    nextStep: 'Select fewer keys with a prefix or a pattern, or use a computer with more memory.',
+  });
+}

@@ -1,0 +1,106 @@
+/** Reads keys at a revision or a time from a node, or from the archived log if the node has compacted it. */
+import * as z from 'zod';
+import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
+import type { Moment } from '../../../../contract/change-list.ts';
+import { ARCHIVE_SOURCE } from '../../../../contract/kv.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import { marksOf } from '../../restore/moment/pure/route.ts';
+import { revisionAt } from '../change-list.ts';
+import type { DataParts } from '../nodes-to-ask.ts';
+import {
+  type Archive,
+  type Asked,
+  answeredFrom,
+  archiveFor,
+  type HistoryParts,
+  isCompacted,
+  lastCompaction,
+  notArchived,
+  routed,
+} from './compacted.ts';
+import type { Revisions } from './coverage.ts';
+
+export async function withArchive<T extends object>(
+  parts: HistoryParts,
+  asked: Asked,
+  read: (parts: DataParts) => Promise<T>,
+): Promise<T> {
+  if (asked.archive === undefined) return read(parts);
+  const archive = archiveFor(parts, asked);
+  const source: { node?: string } = {};
+  const answer = await read(
+    routed(parts, (node) => async (path, message) => {
+      try {
+        return await node.unary(path, message);
+      } catch (error) {
+        const revision = isCompacted(error) ? revisionIn(path, message) : 0;
+        if (revision === 0) throw error;
+        if (archive === null) {
+          const compaction = await lastCompaction(parts, asked);
+          throw compaction === null ? error : notArchived(compaction);
+        }
+        source.node = ARCHIVE_SOURCE;
+        const wanted = { ...archive.request, from: revision, upTo: revision };
+        return archive.archives.use(wanted, (history) => history.unary(path, message));
+      }
+    }),
+  );
+  return 'node' in answer ? { ...answer, ...source } : answer;
+}
+
+const inspectedSchema = z.object({ revision: z.number().nullish() });
+
+/** 0: the request names no revision. */
+function revisionIn(path: string, message: Uint8Array): number {
+  if (path === '/etcdserverpb.KV/Range') return Number(RangeRequest.decode(message).revision);
+  return inspectedSchema.parse(JSON.parse(Buffer.from(message).toString())).revision ?? 0;
+}
+
+export async function revisionAtAnyTime(parts: HistoryParts, asked: Moment) {
+  try {
+    return await revisionAt(parts.nodesFor, asked);
+  } catch (error) {
+    const { archive, compactedUpTo } = await archiveAfter(error, parts, asked);
+    const revisions = await revisionsAround(archive, { atUnixMs: asked.atUnixMs, compactedUpTo });
+    const found = await archive.archives.use({ ...archive.request, ...revisions }, (history) =>
+      revisionAt(answeredFrom(history, parts).nodesFor, asked),
+    );
+    return { ...found, node: ARCHIVE_SOURCE };
+  }
+}
+
+/** Returns the archive if a call has failed because its time or revision is compacted. Otherwise it throws. */
+export async function archiveAfter(
+  error: unknown,
+  parts: HistoryParts,
+  asked: Asked & ({ atUnixMs: number } | { revision: number }),
+) {
+  if (asked.archive === undefined || failureOf(error).kind !== 'noSuchRevision') throw error;
+  const compaction = await lastCompaction(parts, asked);
+  if (compaction === null) throw error;
+  const { revision, completeAfterUnixMs, atUnixMs } = compaction;
+  const isTime = 'atUnixMs' in asked;
+  if (isTime ? asked.atUnixMs >= Math.min(completeAfterUnixMs, Date.now()) : asked.revision >= revision) throw error;
+  const archive = archiveFor(parts, asked);
+  if (archive === null) throw isTime && atUnixMs === null ? error : notArchived(compaction);
+  return { archive, compactedUpTo: revision };
+}
+
+/** Loads revisions that include the one which the cluster had at a compacted time. */
+export async function revisionsAround(
+  { archives, request }: Archive,
+  { atUnixMs, compactedUpTo, isToEnd = false }: { atUnixMs: number; compactedUpTo: number; isToEnd?: boolean },
+): Promise<Revisions> {
+  const all = await archives.list(request.clusterId);
+  const first = marksOf({ backups: all.backups, pieces: [] })[0]?.slot ?? 0;
+  const marks = marksOf(all).filter(({ slot }) => slot >= first);
+  const after = isToEnd ? undefined : marks.find((mark) => mark.atUnixMs >= atUnixMs);
+  const upTo = Math.min(after?.revision ?? Infinity, compactedUpTo);
+  const before = marks.findLast((mark) => mark.atUnixMs <= atUnixMs) ?? marks[0];
+  // A file may contain writes from just after its time, and the first backup has some history from before its time.
+  for (let from = Math.min(before?.revision ?? upTo, upTo); ; ) {
+    const loaded = await archives.use({ ...request, from, upTo, isToEnd }, async (history) => history.loaded);
+    if (loaded.from === 1 || (loaded.fromUnixMs ?? Infinity) <= atUnixMs) return { from: loaded.from, upTo };
+    from = loaded.from - 1;
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Plans an undo of compacted changes. The cluster's latest changes and leases are appended to the archived history,
+ * which is then that of a node that never compacted. So the same rules decide about each key, and the cluster checks
+ * the writes in the same way.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inspectionPath, type TailChange } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
+import type { HistoryRequest } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
+import type { UndoPreview, UndoProgress, UndoQuestion, UndoStep } from '../../../../contract/key-undo.ts';
+import { type EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { previewUndo } from '../undo-preview.ts';
+import { undoStep } from '../undo-step.ts';
+import { type Archive, archiveFor, type HistoryParts, historyEnds, isCompacted, routed } from './compacted.ts';
+import type { HistoryProcess } from './history-process.ts';
+import { archiveAfter, revisionsAround } from './reads.ts';
+
+const HISTORY_PATHS = new Set((['Undo', 'Changes', 'RevisionAt'] as const).map(inspectionPath));
+const FOLLOW_EVERY_MS = 250;
+const MAX_FOLLOWED_BYTES = 128 * 2 ** 20;
+const CHANGE_OVERHEAD_BYTES = 200;
+
+type Append = Extract<HistoryRequest, { kind: 'append' }>;
+
+export async function previewAnyUndo(parts: HistoryParts, asked: UndoQuestion): Promise<UndoPreview> {
+  try {
+    return await previewUndo(parts, asked);
+  } catch (error) {
+    const { target } = asked;
+    const start = target.kind === 'since' ? { atUnixMs: target.atUnixMs } : { revision: revisionBefore(target) };
+    const { archive, compactedUpTo } = await archiveAfter(error, parts, { ...asked, ...start });
+    const from =
+      target.kind === 'since'
+        ? (await revisionsAround(archive, { atUnixMs: target.atUnixMs, compactedUpTo, isToEnd: true })).from
+        : revisionBefore(target);
+    const joined = routed(
+      parts,
+      (node) => (path, message) =>
+        HISTORY_PATHS.has(path)
+          ? useJoined(node, { ...archive, from }, (history) => history.unary(path, message))
+          : node.unary(path, message),
+    );
+    const preview = await previewUndo(joined, asked);
+    return { ...preview, notes: [...(preview.notes ?? []), 'The earlier values come from the archived log.'] };
+  }
+}
+
+/** Also continues an undo whose history is compacted while it runs. */
+export function anyUndoStep(parts: HistoryParts, step: UndoStep): Promise<UndoProgress> {
+  const archive = archiveFor(parts, { ...step, ...step.plan });
+  if (archive === null) return undoStep(parts, step);
+  const wanted = { ...archive, from: revisionBefore(step.plan) };
+  const joined = routed(parts, (node) => async (path, message) => {
+    try {
+      return await node.unary(path, message);
+    } catch (error) {
+      if (!HISTORY_PATHS.has(path) || !isCompacted(error)) throw error;
+      return useJoined(node, wanted, (history) => history.unary(path, message));
+    }
+  });
+  return undoStep(joined, step);
+}
+
+const revisionBefore = ({ spans }: Pick<UndoStep['plan'], 'spans'>) => Math.max((spans[0]?.[0] ?? 0) - 1, 1);
+
+/** Gives `read` the history from `from` up to now, without a hole. */
+async function useJoined<T>(
+  node: EtcdChannel,
+  { archives, request, from }: Archive & { from: number },
+  read: (history: HistoryProcess) => Promise<T>,
+): Promise<T> {
+  const client = new EtcdClient(node);
+  const wanted = { ...request, from, isToEnd: true };
+  const catchUpAndRead = async (history: HistoryProcess) => {
+    for await (const part of tailAfter(client, history.loaded.upTo)) await history.send(part);
+    return read(history);
+  };
+  try {
+    const { compaction } = await historyEnds(client, false);
+    return await archives.use({ ...wanted, upTo: compaction?.revision ?? from }, catchUpAndRead);
+  } catch (error) {
+    if (!isCompacted(error)) throw error;
+  }
+  // A compaction has overtaken the replay, and could do so again. So the changes are collected during the next one.
+  const { revision } = await historyEnds(client, false);
+  const loaded = new AbortController();
+  const followed = follow(client, revision, loaded.signal);
+  try {
+    return await archives.use({ ...wanted, upTo: revision }, async (history) => {
+      loaded.abort();
+      for (const part of await followed) await history.send(part);
+      return catchUpAndRead(history);
+    });
+  } catch (error) {
+    if (!isCompacted(error)) throw error;
+    throw new FailureError({
+      kind: 'noSuchRevision',
+      message:
+        'The cluster compacted its latest changes twice before they could be read, so it is unknown which keys were written after the end of the archived log.',
+      nextStep: 'Compact less often, and run the undo again.',
+    });
+  } finally {
+    loaded.abort();
+  }
+}
+
+/** Collects the changes after a revision until it is stopped, has too many, or fails. */
+async function follow(client: EtcdClient, revision: number, signal: AbortSignal): Promise<Append[]> {
+  const parts: Append[] = [];
+  let bytes = 0;
+  try {
+    for (; bytes < MAX_FOLLOWED_BYTES; await sleep(FOLLOW_EVERY_MS, undefined, { signal }))
+      for await (const { changes } of tailAfter(client, parts.at(-1)?.changes.at(-1)?.revision ?? revision)) {
+        if (changes.length > 0) parts.push({ kind: 'append', changes, leases: null });
+        for (const { key, value } of changes) bytes += CHANGE_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+      }
+  } catch {
+    // The caller reads the rest from the node, and reports a failure that lasts.
+  }
+  return parts;
+}
+
+/** Whole revisions, up to the one that the cluster has at the first request. */
+async function* tailAfter(client: EtcdClient, revision: number): AsyncGenerator<Append> {
+  const cursor = { after: revision, upTo: null as number | null, serializable: false };
+  let partial = { changes: [] as TailChange[], orderId: '' };
+  for (;;) {
+    const page = await client.inspect('Tail', { ...cursor, skip: partial.changes.length });
+    const { completeUpTo, orderId, leases } = page;
+    if (partial.changes.length > 0 && partial.orderId !== orderId) {
+      partial = { changes: [], orderId };
+      continue;
+    }
+    const changes = partial.changes.concat(page.changes);
+    partial = { changes: changes.filter((change) => change.revision > completeUpTo), orderId };
+    yield { kind: 'append', changes: changes.filter((change) => change.revision <= completeUpTo), leases };
+    if (leases !== null) return;
+    [cursor.after, cursor.upTo] = [completeUpTo, page.upTo];
+  }
+}

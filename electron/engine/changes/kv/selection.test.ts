@@ -1,0 +1,76 @@
+import { expect, it, vi } from 'vitest';
+import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
+import { runUndo } from '../../../contract/key-undo.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+import { anyChange } from './selection.ts';
+
+const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, prefix: '' };
+const since = { kind: 'since', atUnixMs: BEGAN_UNIX_MS, by: '', onlyDeletions: false } as const;
+
+async function storeWith(keys: string[]) {
+  const store = await keyHistory();
+  for (const key of keys) store.put(key);
+  store.clock.unixMs += 1000;
+  const list = async (asked = {}) =>
+    (await store.kv.changes({ ...source, ...anyChange, upTo: null, limit: 9, ...asked })).changes;
+  const preview = (asked = {}) => store.kv.previewUndo({ ...source, target: since, seen: null, ...asked });
+  const undo = async (asked = {}) => {
+    const shown = await preview(asked);
+    for await (const _ of runUndo((step) => store.kv.undo(step), { ...source, plan: shown.plan, why: null }));
+    return shown;
+  };
+  return { ...store, list, preview, undo, keys: () => Object.keys(store.content()) };
+}
+
+it('undoes the changes of exactly the typed author, and lists every author that matches', async () => {
+  const store = await storeWith(['api', 'api.billing', 'API']);
+  for (const name of store.keys()) store.as(name).del(name);
+  const { authors } = await store.preview({ target: { ...since, by: '10.0.0.7' } });
+  expect(authors?.map(({ name }) => name).sort()).toEqual([
+    'API at 10.0.0.7',
+    'api at 10.0.0.7',
+    'api.billing at 10.0.0.7',
+  ]);
+  const { notes } = await store.undo({ target: { ...since, by: 'api' } });
+  expect(notes).toEqual(['Matched author: api at 10.0.0.7 (1 change).']);
+  expect(store.keys()).toEqual(['api']);
+});
+
+it('lists and undoes only the keys that match a pattern, also within one revision', async () => {
+  const store = await storeWith(['ns/shop', 'ns/shop2', 'pods/bank/a', 'pods/shop/a']);
+  const revision = store.delPrefix('');
+  const match = ['*/shop/*', 'ns/shop'];
+  expect(await store.list({ match, onlyDeletions: true })).toMatchObject([{ deletes: 2 }]);
+  await store.undo({ match, target: { kind: 'revisions', spans: [[revision, revision]] } });
+  expect(store.keys()).toEqual(['ns/shop', 'pods/shop/a']);
+});
+
+it("hides Synod's test keys unless they are asked for", async () => {
+  const store = await storeWith(['a', 'synod-app', 'synod-drill/x/1', 'synod-drill/x/2', 'synod/verify/1']);
+  const [, own, drill] = ['a', 'synod-app', 'synod-drill/', 'synod/'].map((prefix) => store.delPrefix(prefix));
+  expect(await store.list({ onlyDeletions: true })).toMatchObject([{ prefix: 'synod-app' }, { prefix: 'a' }]);
+  expect((await store.kv.activity({ ...source, ...anyChange, bucketMs: 1000 })).largest?.revision).toBe(own);
+  expect(await store.list({ prefix: 'synod-drill/' })).toHaveLength(3);
+  await store.undo();
+  expect(store.keys()).toEqual(['a', 'synod-app']);
+  expect((await store.undo({ target: { kind: 'revisions', spans: [[drill, drill]] } })).plan.total).toBe(2);
+});
+
+it('selects exactly, or refuses, if a node ignores patterns and matches more authors', async () => {
+  const store = await storeWith(['a', 'b']);
+  store.as('api.billing').delPrefix('');
+  const { plan } = await store.preview({ match: ['a', 'x'] });
+  const inspect = Reflect.get(EtcdClient.prototype, 'inspect');
+  using _ = vi.spyOn(EtcdClient.prototype, 'inspect').mockImplementation(async function (
+    this: EtcdClient,
+    name,
+    request,
+  ) {
+    return { ...(await inspect.call(this, name, { ...request, match: [], by: '' })), appliesPatterns: undefined };
+  });
+  expect(await store.list({ by: 'api', onlyDeletions: true })).toEqual([]);
+  const step = () => store.kv.undo({ ...source, plan, why: null, before: null });
+  for (const ask of [() => store.list({ match: ['a'] }), () => store.preview({ match: ['a'] }), step])
+    await expect(ask()).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
+  expect(store.keys()).toEqual([]);
+});

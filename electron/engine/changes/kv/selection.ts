@@ -1,0 +1,43 @@
+/** Turns what an operator has typed into a node's selection of changes, and checks that the node has applied it. */
+import type {
+  InspectionAnswer,
+  InspectionRequest,
+} from '../../../../cluster-node/shared/contract/clients/inspection.ts';
+import {
+  isTestKey,
+  type KeySelection,
+  TEST_KEY_START,
+} from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
+import { isAuthorNamed } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { rawOf } from './key-forms.ts';
+
+export const anyChange = { fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
+
+/** By default, Synod's own test keys are hidden unless the prefix or a pattern asks for them. */
+export function rawSelection({ prefix, match = [], hidesTestKeys }: KeySelection) {
+  const namesTestKeys = [prefix, ...match].some((text) => text.includes(TEST_KEY_START));
+  return { prefix: rawOf(prefix), match: match.map(rawOf), hidesTestKeys: hidesTestKeys ?? !namesTestKeys };
+}
+
+/** Nodes of 0.4.0 also match parts of an author's name, and list test keys. Those changes are removed here. */
+export async function selectedChanges(
+  client: EtcdClient,
+  request: InspectionRequest<'Changes'>,
+): Promise<InspectionAnswer<'Changes'>> {
+  const { by, match = [], hidesTestKeys } = request;
+  const { appliesPatterns, ...page } = await client.inspect('Changes', request);
+  if (appliesPatterns) return page;
+  if (match.length > 0) throw new EtcdCallError('refused', 'it ignores patterns', { refusal: 'unknownMethod' });
+  const changes = page.changes
+    .filter(({ stamp }) => by === '' || (stamp !== null && isAuthorNamed(stamp.author, by)))
+    .filter(({ prefix }) => !(hidesTestKeys && isTestKey(prefix)));
+  return { ...page, changes };
+}
+
+/** A node that ignores patterns would undo all keys of the prefix. Throws EtcdCallError `unknownMethod` for it. */
+export async function requirePatterns(client: EtcdClient, { match = [] }: KeySelection): Promise<void> {
+  if (match.length > 0)
+    await selectedChanges(client, { ...anyChange, prefix: '', match, upTo: 0, limit: 1, serializable: true });
+}
