@@ -12,6 +12,7 @@
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
  *   replay     how many small writes a restore to a moment replays in a second
+ *   archive-search  finding one deletion in the archived log, beside replaying that log
  *   segments   a point-in-time restore through 20,000 archived segments, beside 0.4.0
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
@@ -60,6 +61,10 @@ const suites: Readonly<Record<string, Suite>> = {
   history: { load: async () => (await import('./history.ts')).benchHistory, file: 'history.ts' },
   backups: { load: async () => (await import('./backups/cost.ts')).benchBackups, file: 'backups/cost.ts' },
   'large-backup': { load: async () => (await import('./backups/large.ts')).benchLargeBackup, file: 'backups/large.ts' },
+  'archive-search': {
+    load: async () => (await import('./backups/archive-search.ts')).benchArchiveSearch,
+    file: 'backups/archive-search.ts',
+  },
   replay: { load: async () => (await import('./backups/replay.ts')).benchReplay, file: 'backups/replay.ts' },
   segments: { load: async () => (await import('./backups/segments.ts')).benchSegments, file: 'backups/segments.ts' },
   memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
