@@ -25,6 +25,8 @@ export interface RunbookCase {
   /** Keyed by heading: what happens before the section's commands, and what must hold after them. */
   readonly before: Readonly<Record<string, Act>>;
   readonly after?: Readonly<Record<string, Act>>;
+  /** Headings whose commands another test follows. */
+  readonly elsewhere?: readonly string[];
   /** Why it cannot be played here. */
   readonly obstacle?: (site: Site) => string | null;
 }
@@ -109,6 +111,8 @@ let stopCalling = () => {};
 
 export const cases: Readonly<Record<Runbook, RunbookCase>> = {
   'keys-deleted': {
+    // In test/system/clients/namespace-undo.test.ts.
+    elsewhere: ['If a Kubernetes namespace was deleted'],
     before: {
       async [LOOKS](testbed) {
         while (Number((await put(testbed, 'config/limits', '100')).header?.revision) < 100);

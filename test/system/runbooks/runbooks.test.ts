@@ -45,10 +45,10 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
   }
 
   it.for(Object.keys(cases) as Runbook[])('%s', async (runbook, { skip }) => {
-    const { before, after = {}, obstacle } = cases[runbook];
+    const { before, after = {}, elsewhere = [], obstacle } = cases[runbook];
     const why = obstacle?.(site) ?? null;
     skip(why !== null, why ?? '');
-    const sections = sectionsOf(runbook);
+    const sections = sectionsOf(runbook).filter(({ heading }) => !elsewhere.includes(heading));
     expect(sections.map(({ heading }) => heading)).toEqual(
       expect.arrayContaining(Object.keys({ ...before, ...after })),
     );
