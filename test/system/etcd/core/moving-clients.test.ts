@@ -91,7 +91,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
 
   /** Fills in only the hosts, their endpoints and the client's files. */
   async function follow(heading: string, etcd = ''): Promise<void> {
-    const sections = sectionsIn(readFileSync(join(root, 'docs/operating/backups.md'), 'utf8'));
+    const sections = sectionsIn(readFileSync(join(root, 'docs/operating/etcd-migration.md'), 'utf8'));
     for (const { line } of sections.find((one) => one.heading === heading)!.commands) {
       const node = line.includes('https://db1:2379') ? await nodeEndpoint() : '';
       const placed = line
@@ -168,7 +168,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
     const bare = connect({ host, port: Number(port), ca: company.text('ca.crt') }).resume();
     await expect(once(bare, 'close')).rejects.toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' });
 
-    await follow('Move out to etcd');
+    await follow('Migrate to etcd');
     const back = await startEtcd({ tls, dataDir: join(folder, 'etcd1.etcd') });
     onTestFinished(() => back.stop());
     expect(await stateAt(back.endpoint)).toEqual(await stateAt(node));
