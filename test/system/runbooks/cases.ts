@@ -186,7 +186,7 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         expect((await site.run('synod cluster apply orders --yes')).code).toBe(1);
       },
       // The release is broken on every host, so going on needs a mended one.
-      'Go on': ({ site }) => site.startConsole(),
+      'Retry the upgrade': ({ site }) => site.startConsole(),
     },
   },
   'certificates-expired': {
@@ -205,8 +205,8 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
       'What to do': ({ site }) => site.addHosts(['db1', 'db2', 'db3', 'db4']),
     },
     after: {
-      'Without the key: put a new CA in place': ({ site }) => site.succeeds('etcdctl put old files'),
-      async 'Move the clients, then drop the old CA'(testbed) {
+      'Create a new CA if the key is lost': ({ site }) => site.succeeds('etcdctl put old files'),
+      async 'Update the clients and remove the old CA'(testbed) {
         testbed.client.close();
         testbed.client = await testbed.site.newClient();
       },

@@ -34,7 +34,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
 
   it('gets its cluster from an inventory, an intermediate and a file', async () => {
     await follow('Import the hosts');
-    await follow("Bring the company's intermediate");
+    await follow('Import the intermediate CA');
     const [applied, status] = await follow('Create the cluster');
     expect(applied).toContain('orders is as the file describes it.');
     expect(status).toMatch(/survival: .*rack/);
@@ -44,7 +44,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
   });
 
   it("serves a client that trusts only the company's root, under the balancer's name and no other", async () => {
-    await follow('Put the load balancer in front');
+    await follow('Configure the load balancer');
     const { tls } = await json<{ tls: { cert: string; key: string } }>('cluster access orders');
     Object.assign(site.env, { ETCDCTL_CERT: tls.cert, ETCDCTL_KEY: tls.key });
     await until('the balancer passes calls on', () => site.run(etcdctl('get greeting')));
