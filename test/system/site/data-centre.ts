@@ -38,7 +38,7 @@ export class DataCentre {
   async open(): Promise<void> {
     const lab = (this.#lab = await startLab({ hosts: HOSTS }));
     this.#page = readFileSync(join(root, 'docs/operating/networks.md'), 'utf8')
-      .replace(/^.*(?=^## In a data centre)/ms, '')
+      .replace(/^.*(?=^## Example: a data centre)/ms, '')
       .replaceAll('192.0.2.', `10.77.${lab.subnet}.`)
       .replaceAll('10.1.0.', `10.78.${lab.subnet}.`)
       .replaceAll('10.2.0.', `10.79.${lab.subnet}.`);
