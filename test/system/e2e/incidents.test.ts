@@ -154,7 +154,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await link('Explain the shown period').waitFor();
     expect(await screen.at('incident-title').innerText()).toBe(title);
     expect(await effect.innerText()).toContain(began);
-    expect(await page.getByRole('figure').count()).toBeLessThanOrEqual(3);
+    expect(await page.getByRole('figure', { name: /^(Lag|Errors|Memory)/ }).count()).toBe(0);
     // The chart that proves the cause needs no click.
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
     const named = async () => {
