@@ -3,6 +3,7 @@
  * killed. It goes on by itself, without a restart or new files, after a restore in place, a renewal after expiry, and a recovery.
  */
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { base64 } from '../../fixtures/etcd/any-call.ts';
 import { until } from '../../fixtures/until.ts';
