@@ -5,7 +5,7 @@ import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({
   level: z.enum(['ok', 'warn', 'bad', 'unknown']),
-  /** Set if a screen shows another level than scripts get: a cluster with `overload` is not green. */
+  /** Set if a screen shows another level than scripts get: a cluster with `overload` or a growth warning is not green. */
   shownLevel: z.enum(['warn']).optional(),
   /** Such as "Ready for writes." */
   headline: z.string(),

@@ -11,7 +11,7 @@ const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));
 const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
-const moving = ['Host CPU', 'Commit latency', 'Disk sync'];
+const moving = ['Host CPU', 'Log progress', 'Disk sync'];
 
 describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;

@@ -86,6 +86,14 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
+  it('answers the first query with the database from the flight record', async () => {
+    const metrics = ['databaseBytes', 'quotaUsedRatio', 'keys', 'leases'];
+    const keys = metrics.map((metric) => `${witness.nodeId}/${metric}`);
+    const period = { fromUnixMs: closed.fromUnixMs + 1000, toUnixMs: closed.toUnixMs - 1000 };
+    const { series } = await under.client.history.query({ keys, ...period, fillsGaps: true });
+    expect(keys.filter((key) => series[key]?.some((value) => value !== null))).toEqual(keys);
+  });
+
   it('explains what happened while the console was closed', async () => {
     const { causes } = await explained(closed);
     const of = ({ nodeId }: Node) => JSON.stringify(causes.filter(({ nodeIds }) => nodeIds.includes(nodeId)));

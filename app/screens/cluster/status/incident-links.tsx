@@ -9,7 +9,7 @@ import { useStore } from '../../../state/store.ts';
 import { Ago } from '../../../ui/figures.tsx';
 
 /** Incidents of these kinds may last while the cluster is healthy. */
-const BESIDE_HEALTH: ReadonlySet<string> = new Set(['backup', 'host', 'alarm', 'slowCommits']);
+const BESIDE_HEALTH: ReadonlySet<string> = new Set(['backup', 'host', 'alarm', 'slowCommits', 'growth']);
 
 /** The cluster's open incident, or else its newest one. Those of the cluster come before those of its hosts. */
 function useIncident({ clusterId, nodes }: ClusterView) {

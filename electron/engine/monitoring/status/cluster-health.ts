@@ -33,10 +33,11 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.unshift(wayToRenew(status.cluster.name, status.keys));
   for (const { client } of limitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
+  const isFilling = findings.some(({ condition }) => conditions[condition].incident?.[0] === 'growth');
   const busy = overloadIn(findings, status);
   return {
     level,
-    ...(level === 'ok' && busy.overload && { shownLevel: 'warn' }),
+    ...(level === 'ok' && (busy.overload || isFilling) && { shownLevel: 'warn' }),
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
