@@ -41,8 +41,8 @@ const reads = new KeyedQueue();
 const CACHE_MS = 30_000;
 const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
 
-/** Reading produces much short-lived garbage, for which V8 would otherwise keep over 100 MB of the host's memory. */
-const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30'];
+/** Otherwise V8 keeps much of the host's memory for the garbage of reading, and for its optimizing compiler. */
+const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30', '--optimize-for-size', '--no-opt'];
 
 function cacheOf({ dataDir }: NodeFolder): FileCache {
   if (caches.size === 0) for (const flag of SMALL_HEAP) setFlagsFromString(flag);
