@@ -29,7 +29,6 @@ const routineEvents: ReadonlySet<string> = new Set([
   'snapshotTaken',
   'alarmStands',
   'busyNeighbour',
-  'linkFlawed',
   'slowSync',
   'loopPaused',
   'writesFailed',
@@ -41,12 +40,19 @@ export class AnomalyDetector {
   readonly #slow = { commits: new Sustained(), disk: new Sustained(), cpu: new Sustained() };
   /** The level of each finding on the host, by subject. */
   readonly #findings = new Map<string, string>();
+  /** The flaw of each link that is down, by member slot. */
+  readonly #flaws = new Map<RecordedEvent['memberSlot'], string>();
   #before = { failures: '', slowdowns: '' };
   #hasEvent = false;
 
   /** Returns whether the event is a transition. If so, the next sample is a transition too. */
-  takeEvent({ kind, finding }: Pick<RecordedEvent, 'kind' | 'finding'>): boolean {
+  takeEvent({ kind, finding, flaw, memberSlot }: Omit<RecordedEvent, 'atUnixMs'>): boolean {
     if (routineEvents.has(kind)) return false;
+    if (kind === 'peerUp') this.#flaws.delete(memberSlot);
+    if (flaw !== undefined) {
+      if (this.#flaws.get(memberSlot) === flaw) return false;
+      this.#flaws.set(memberSlot, flaw);
+    }
     if (finding !== undefined) {
       if (kind === 'hostMended') this.#findings.delete(finding.subject);
       else if (this.#findings.get(finding.subject) === finding.level) return false;
