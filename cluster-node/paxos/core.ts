@@ -143,8 +143,8 @@ export class PaxosCore {
 
   /** No tick is needed before this time. Any input may change it. */
   get restsUntilMs(): number {
-    if (!this.#proposer.isAtRest) return Number.NEGATIVE_INFINITY;
-    return Math.min(this.#pulse.roundDueAtMs, this.#election.contentUntilMs(this.#acceptor.promised));
+    const contentUntilMs = this.#election.contentUntilMs(this.#acceptor.promised);
+    return Math.min(this.#proposer.restsUntilMs, this.#pulse.roundDueAtMs, contentUntilMs);
   }
 
   get extraPatienceMs(): number {

@@ -204,3 +204,6 @@ export interface CoreStatus {
     readonly isDiskFull: boolean;
   }[];
 }
+
+/** The rate of ticks while the core is not resting. */
+export const TICKS_PER_HEARTBEAT = 5;

@@ -54,17 +54,27 @@ describe('a leader decides a slot', () => {
     expect(node.accepted(3, 2).delivered).toEqual(['v1', 'v2']);
   });
 
-  it('and tells the origin at once, the others with the next tick', () => {
+  it('and tells all followers at once if nothing else is undecided, without needing a tick', () => {
+    const node = new LoneCore().lead();
+    node.propose(1);
+    node.sync();
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 10);
+    expect(node.accepted(2, 1).sent('accept')).toMatchObject([2, 3].map((to) => ({ to, entries: [], decidedUpTo: 1 })));
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 50);
+    expect(node.run(10).sent('accept')).toEqual([]);
+  });
+
+  it('and otherwise tells the origin at once, the others with the next tick', () => {
     const node = new LoneCore().lead();
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
     node.sync();
-    expect(node.core.restsUntilMs).toBe(-Infinity);
+    node.propose(1);
     expect(node.accepted(2, 1).sent('accept')).toMatchObject([{ to: 3, entries: [], decidedUpTo: 1 }]);
     expect(node.core.restsUntilMs).toBe(-Infinity);
     expect([node.run(10), node.run(10)].map((effects) => effects.sent('accept').length)).toEqual([2, 0]);
-    expect(node.core.restsUntilMs).toBe(node.nowMs + 30);
-    node.propose(1);
+    expect(node.core.restsUntilMs).toBeLessThan(node.nowMs);
     node.sync();
+    node.propose(2);
     expect(node.accepted(2, 2).sent('accept')).toEqual([]);
   });
 });

@@ -13,7 +13,7 @@ import { type Configuration, encodeConfiguration } from '../shared/contract/clus
 import type { Accept, Accepted, Entry, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Follower } from './follower.ts';
-import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
+import { type CoreOptions, DEFAULT_UNDECIDED_BYTES, TICKS_PER_HEARTBEAT } from './interface.ts';
 import type { Learner } from './learner.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
@@ -71,6 +71,7 @@ export class Leadership {
   /** The stop entry has been proposed. */
   #isStopped: boolean;
   #batchRecord = 0;
+  #batchSentAtMs = Number.NEGATIVE_INFINITY;
   /** Followers have not been told of the latest decision yet. */
   #owesNotice = false;
   /** Entries found in phase 1 and not yet proposed again. They go before any queued proposal. */
@@ -198,8 +199,9 @@ export class Leadership {
   }
 
   /**
-   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch. If there is none,
-   * those with waiting clients are told at once and the others by `onTick`.
+   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch. If nothing is
+   * left to decide, all are told at once, because their watchers wait. Otherwise only those with waiting requests are,
+   * and the others by the next decision or by `onTick`.
    */
   count(): void {
     const { log, learner, out, membership } = this.#parts;
@@ -211,12 +213,15 @@ export class Leadership {
     }
     if (this.flush() || chosenUpTo <= before) return;
     this.#owesNotice = true;
-    if (this.isPaused || this.#isStopped) return this.sendNotice();
+    if (this.isPaused || this.#isStopped || this.undecidedSlots === 0) return this.sendNotice();
     for (const [member, { awaitsUpTo }] of this.#followers) if (awaitsUpTo > before) this.sendNotice(member);
   }
 
-  get isAtRest(): boolean {
-    return !this.#owesNotice && this.undecidedSlots === 0;
+  /** Most batches are decided within one tick interval, and a tick in that time would only delay them. */
+  get restsUntilMs(): number {
+    if (this.#owesNotice) return Number.NEGATIVE_INFINITY;
+    if (this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
+    return this.#batchSentAtMs + this.#parts.options.heartbeatMs / TICKS_PER_HEARTBEAT;
   }
 
   onTick(): void {
@@ -343,6 +348,7 @@ export class Leadership {
     this.#proposedUpTo += entries.length;
     acceptor.accept(this.ballot, entries);
     this.#batchRecord = out.lastRecord;
+    this.#batchSentAtMs = out.nowMs;
     this.#owesNotice = false;
     // One message for all followers, so that it is encoded only once.
     const message = this.#acceptOf(entries);

@@ -63,9 +63,10 @@ export class Proposer {
     return this.#transfer?.target ?? 0;
   }
 
-  /** Nothing here needs a tick before the next round. */
-  get isAtRest(): boolean {
-    return this.#candidacy === null && this.#transfer === null && (this.leadership?.isAtRest ?? true);
+  /** Apart from the rounds, nothing here needs a tick before this time. */
+  get restsUntilMs(): number {
+    if (this.#candidacy !== null || this.#transfer !== null) return Number.NEGATIVE_INFINITY;
+    return this.leadership?.restsUntilMs ?? Number.POSITIVE_INFINITY;
   }
 
   onTick(): void {

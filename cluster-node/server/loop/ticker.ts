@@ -1,6 +1,6 @@
 /** The node's one timer. It ticks five times a heartbeat while there is work, and otherwise only when the core is due. */
+import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
 
-const TICKS_PER_HEARTBEAT = 5;
 /** Deadlines, leases and samples need ticks too, however long the heartbeat is. */
 const LONGEST_REST_MS = 100;
 /** Lateness shows only at ticks. So after a late one this many come quickly, to measure how starved the node is. */

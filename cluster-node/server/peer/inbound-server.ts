@@ -32,6 +32,8 @@ const LAST_CHANCE_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
 /** Pings also come with messages, thousands in a second. */
 const PONG_AGAIN_MS = 200;
+/** An immediate pong would delay the write whose messages follow the ping, on both nodes. */
+const PONG_DELAY_MS = 10;
 const TLS_RECORD_BYTES = 16 * 1024;
 const PONG = encodeFrame({ kind: 'pong' });
 
@@ -210,7 +212,9 @@ export class InboundServer {
     const nowMs = performance.now();
     if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
     this.#pongedAtMs.set(socket, nowMs);
-    if (socket.writable && socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
+    setTimeout(() => {
+      if (socket.writable && socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
+    }, PONG_DELAY_MS).unref();
   }
 
   #onFrame(socket: tls.TLSSocket, member: MemberSlot, { frame, bytes }: { frame: Frame; bytes: number }): void {
