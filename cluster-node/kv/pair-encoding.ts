@@ -1,7 +1,7 @@
 /** Writes the pairs of ranges and events straight from the store's memory. The generated codec would need an object for each. */
 import { Event_EventType as EventType } from '../shared/contract/etcd/kv.ts';
 import { type KeyChange, pairBefore } from './key-change.ts';
-import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+import { NO_VERSION, type VersionHead, type VersionRef, type Versions } from './versions.ts';
 
 /** Protobuf's tags: the field's number and its wire type. */
 const KVS = (2 << 3) | 2;
@@ -39,34 +39,37 @@ export class PairEncoder {
   }
 
   write(out: FieldWriter, tag: number, ref: VersionRef): void {
-    out.number(tag, this.contentBytes(ref));
-    this.writeContent(out, ref);
+    const head = this.#versions.head(ref);
+    out.number(tag, this.#contentBytes(head));
+    this.#writeContent(out, head);
   }
 
   writeContent(out: FieldWriter, ref: VersionRef): void {
-    const versions = this.#versions;
-    out.bytes(KEY, versions.key(ref));
-    out.number(CREATE_REVISION, versions.createRevision(ref));
-    out.number(MOD_REVISION, versions.revision(ref));
-    out.number(VERSION, versions.version(ref));
-    if (this.#valueBytes(ref) > 0) out.bytes(VALUE, versions.value(ref));
-    if (versions.hasLease(ref)) out.int64(LEASE, versions.lease(ref));
-  }
-
-  #valueBytes(ref: VersionRef): number {
-    return this.#keysOnly ? 0 : this.#versions.valueBytes(ref);
+    this.#writeContent(out, this.#versions.head(ref));
   }
 
   contentBytes(ref: VersionRef): number {
-    const versions = this.#versions;
-    const valueBytes = this.#valueBytes(ref);
+    return this.#contentBytes(this.#versions.head(ref));
+  }
+
+  #writeContent(out: FieldWriter, head: VersionHead): void {
+    const { memory, keyOffset, keyBytes, valueBytes, lease } = head;
+    out.bytes(KEY, new Uint8Array(memory, keyOffset, keyBytes));
+    out.number(CREATE_REVISION, head.createRevision);
+    out.number(MOD_REVISION, head.revision);
+    out.number(VERSION, head.version);
+    if (valueBytes > 0 && !this.#keysOnly) out.bytes(VALUE, new Uint8Array(memory, keyOffset + keyBytes, valueBytes));
+    if (lease !== 0n) out.int64(LEASE, lease);
+  }
+
+  #contentBytes({ keyBytes, valueBytes, createRevision, revision, version, lease }: VersionHead): number {
     return (
-      fieldBytes(versions.keyBytes(ref)) +
-      numberBytes(versions.createRevision(ref)) +
-      numberBytes(versions.revision(ref)) +
-      numberBytes(versions.version(ref)) +
-      (valueBytes > 0 ? fieldBytes(valueBytes) : 0) +
-      (versions.hasLease(ref) ? 1 + Math.ceil(BigInt.asUintN(64, versions.lease(ref)).toString(2).length / 7) : 0)
+      fieldBytes(keyBytes) +
+      numberBytes(createRevision) +
+      numberBytes(revision) +
+      numberBytes(version) +
+      (valueBytes > 0 && !this.#keysOnly ? fieldBytes(valueBytes) : 0) +
+      (lease === 0n ? 0 : 1 + Math.ceil(BigInt.asUintN(64, lease).toString(2).length / 7))
     );
   }
 }

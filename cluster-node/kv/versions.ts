@@ -53,6 +53,14 @@ export interface NewVersion {
   readonly value: Uint8Array;
 }
 
+/** A version's head, and the position of its key, which the value follows. */
+export interface VersionHead extends Omit<NewVersion, 'key' | 'value'> {
+  readonly memory: ArrayBufferLike;
+  readonly keyOffset: number;
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+}
+
 const nothing = new Uint8Array(0);
 
 export class Versions {
@@ -103,6 +111,23 @@ export class Versions {
     const at = offsetOf(ref);
     this.slabs.of(ref).bytes.copy(this.slabs.of(copy).bytes, offsetOf(copy), at, at + length);
     return copy;
+  }
+
+  /** Finds the record once. Until V8 has optimized the caller, this is much cheaper than reading each field by itself. */
+  head(ref: VersionRef): VersionHead {
+    const { memory, numbers } = this.slabs.of(ref);
+    const at = offsetOf(ref);
+    const isShort = !isLong(numbers, at);
+    return {
+      memory,
+      keyOffset: at + (isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES),
+      keyBytes: isShort ? numbers.getUint16(at + KEY_BYTES, true) : this.keyBytes(ref),
+      valueBytes: isShort ? numbers.getUint16(at + SHORT_VALUE_BYTES, true) : this.valueBytes(ref),
+      revision: isShort ? numbers.getUint32(at + REVISION, true) : this.revision(ref),
+      createRevision: isShort ? numbers.getUint32(at + CREATE_REVISION, true) : this.createRevision(ref),
+      version: isShort ? numbers.getUint32(at + VERSION, true) : this.version(ref),
+      lease: isShort ? 0n : this.lease(ref),
+    };
   }
 
   revision(ref: VersionRef): number {

@@ -60,9 +60,10 @@ export class HeldEvents {
 
   /** `crowd`: how many watchers get these events. Returns false and holds nothing new if there is no room. */
   hold(recipient: Recipient, { header, events }: EncodedEvents, crowd: number): boolean {
-    const isFull = (this.#held.get(recipient)?.bytes ?? 0) + events.length > MAX_RESPONSE_BYTES;
+    const earlier = this.#held.get(recipient);
+    const isFull = (earlier?.bytes ?? 0) + events.length > MAX_RESPONSE_BYTES;
     if (isFull && !this.release(recipient)) return false;
-    const held = this.#held.get(recipient) ?? { header, events: [], bytes: 0 };
+    const held = earlier === undefined || isFull ? { header, events: [], bytes: 0 } : earlier;
     const bytes = events.length + (held.bytes === 0 ? RESPONSE_BYTES : 0);
     if (!this.#parts.speaker.room.take(bytes)) return false;
     if (held.bytes === 0) this.#held.set(recipient, held);

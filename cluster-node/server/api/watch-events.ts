@@ -84,8 +84,9 @@ export class EventBatches {
       if (this.#changes === null) queueMicrotask(() => this.#forget(null));
       this.#forget(changes);
     }
-    const batch =
-      this.#byOptions.get(options.optionsId) ?? new EventBatch({ changes, versions, headers: this.#headers }, options);
+    const known = this.#byOptions.get(options.optionsId);
+    if (known !== undefined) return known;
+    const batch = new EventBatch({ changes, versions, headers: this.#headers }, options);
     this.#byOptions.set(options.optionsId, batch);
     return batch;
   }

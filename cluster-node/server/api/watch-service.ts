@@ -286,10 +286,12 @@ class StreamWatcher implements Watcher, Recipient {
       this.onLost(null);
       return false;
     }
-    if (!speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_BYTES)) return false;
+    // Holding charges the budget itself.
+    const isHeld = isWorthHolding(batch.bytes, crowd);
+    if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_BYTES)) return false;
     const { encoded } = batch;
     if (encoded[0] === undefined) return true;
-    if (isWorthHolding(batch.bytes, crowd)) return held.hold(this, encoded[0], crowd);
+    if (isHeld) return held.hold(this, encoded[0], crowd);
     if (!held.release(this)) return false;
     for (const { header, events } of encoded) this.sendEvents(header, events);
     return true;
