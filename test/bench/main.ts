@@ -4,6 +4,7 @@
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   node       three nodes beside three of etcd
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
+ *   provisioned  the same on a cluster as users run it: default settings, a console attached, no warm-up
  *   neighbours  what a quiet client sees beside floods and leaks of another, beside etcd
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   far        whether every job works over a thin line, on busy hosts and with a large store
@@ -48,6 +49,10 @@ const suites: Readonly<Record<string, Suite>> = {
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
   clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
+  provisioned: {
+    load: async () => (await import('./provisioned/suite.ts')).benchProvisioned,
+    file: 'provisioned/suite.ts',
+  },
   neighbours: {
     load: async () => (await import('./neighbours/suite.ts')).benchNeighbours,
     file: 'neighbours/suite.ts',

@@ -46,7 +46,10 @@ export function buildLoad(): Promise<void> {
   );
 }
 
-export async function measureLoad(bench: Bench, load: Load & { readonly rounds: number }): Promise<Sample[]> {
+export async function measureLoad(
+  bench: Omit<Bench, 'client'>,
+  load: Load & { readonly rounds: number },
+): Promise<Sample[]> {
   const samples: Sample[] = [];
   const turns = bench.isTogether ? [bench.clusters] : bench.clusters.map((cluster) => [cluster]);
   const measure = async (cluster: BenchCluster) => {
@@ -69,7 +72,7 @@ async function measureOnce(cluster: BenchCluster, { work, count }: Load) {
   if (files === null) throw new Error(`${cluster.name} was started without TLS for clients`);
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   const pids = await Promise.all(nodes.map((node) => node.pid()));
-  const endpoints = nodes.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`);
+  const endpoints = nodes.map(({ address = '127.0.0.1', clientPort }) => `https://${address}:${clientPort}`);
   const child = spawn(LOAD_PROGRAM, [files.ca, files.cert, files.key, work, String(count), ...endpoints], {
     stdio: ['pipe', 'pipe', 'inherit'],
     timeout: DEADLINE_MS,

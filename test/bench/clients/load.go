@@ -43,6 +43,7 @@ var works = map[string]func(count int){
 	"fan-out":     fanOut,
 	"prefixes":    prefixes,
 	"list":        list,
+	"first-list":  firstList,
 	"beside-list": besideList,
 	"single":      smallPuts(1),
 	"puts-16":     smallPuts(16),
@@ -217,6 +218,12 @@ func list(count int) {
 	for _, endpoint := range endpoints {
 		listObjects(connect([]string{endpoint}), 500, objects)
 	}
+	measure(objects, func() { listObjects(client, 500, objects) }, milliseconds)
+}
+
+// Like `list`, but without listing the objects beforehand.
+func firstList(count int) {
+	objects, client := haveObjects(count), connect(endpoints)
 	measure(objects, func() { listObjects(client, 500, objects) }, milliseconds)
 }
 

@@ -42,6 +42,8 @@ const ETCD_QUOTA_BYTES = 16 * 2 ** 30;
 export interface BenchNode {
   readonly name: string;
   readonly dir: string;
+  /** 127.0.0.1 by default. */
+  readonly address?: string;
   readonly clientPort: number;
   /** What a client needs for the port; null: it is in the clear. */
   readonly clientFiles: ClientFiles | null;
@@ -150,14 +152,17 @@ async function transferSynod(cluster: TestCluster, { from, to }: { from: BenchNo
 }
 
 /** Rejects when the data would not be on a disk. */
-export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<SignedCluster> {
+export async function startEtcdCluster(
+  size = SIZE,
+  { hasClientTls, hasPeerTls = true }: ClusterOptions & { readonly hasPeerTls?: boolean } = {},
+): Promise<SignedCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
   const authority = await createAuthority('c-bench001', Date.now());
   writeFileSync(join(root, 'ca.pem'), authority.certificate);
   const clientFiles = hasClientTls ? await writeClientFiles(root, authority) : null;
-  const peerUrl = (index: number) => `https://127.0.0.1:${ports[index * 2]}`;
+  const peerUrl = (index: number) => `${hasPeerTls ? 'https' : 'http'}://127.0.0.1:${ports[index * 2]}`;
   const members = Array.from({ length: size }, (_, index) => `etcd-${index + 1}=${peerUrl(index)}`).join(',');
   const nodes: EtcdNode[] = [];
   for (let index = 0; index < size; index++) {
@@ -190,6 +195,12 @@ function etcdArgs(of: {
 }): string[] {
   const client = `${of.clientFiles ? 'https' : 'http'}://127.0.0.1:${of.clientPort}`;
   const tls = [`--cert-file=${of.dir}/client.pem`, `--key-file=${of.dir}/client.key`, '--client-cert-auth'];
+  const peerTls = [
+    `--peer-cert-file=${of.dir}/peer.pem`,
+    `--peer-key-file=${of.dir}/peer.key`,
+    `--peer-trusted-ca-file=${join(of.dir, '../ca.pem')}`,
+    '--peer-client-cert-auth',
+  ];
   return [
     `--name=${of.name}`,
     `--data-dir=${of.data}`,
@@ -201,10 +212,7 @@ function etcdArgs(of: {
     `--listen-peer-urls=${of.peerUrl}`,
     `--initial-advertise-peer-urls=${of.peerUrl}`,
     `--initial-cluster=${of.members}`,
-    `--peer-cert-file=${of.dir}/peer.pem`,
-    `--peer-key-file=${of.dir}/peer.key`,
-    `--peer-trusted-ca-file=${join(of.dir, '../ca.pem')}`,
-    '--peer-client-cert-auth',
+    ...(new URL(of.peerUrl).protocol === 'https:' ? peerTls : []),
     ...(of.clientFiles ? [...tls, `--trusted-ca-file=${of.clientFiles.ca}`] : []),
   ];
 }
@@ -252,7 +260,7 @@ async function transferEtcd(from: BenchNode, to: BenchNode): Promise<void> {
   await ask(from, '/etcdserverpb.Maintenance/MoveLeader', request);
 }
 
-function refuseMemory(path: string): void {
+export function refuseMemory(path: string): void {
   if (statfsSync(path).type === TMPFS_MAGIC)
     throw new Error(`${path} is in memory, where syncing costs nothing. Set TMPDIR to a folder on a disk.`);
 }
@@ -292,7 +300,7 @@ export function leaderOf(cluster: BenchCluster, deadlineMs = 15_000, among = clu
 }
 
 async function ask(node: BenchNode, path: string, request: Uint8Array): Promise<Buffer> {
-  const connection = await connectGrpc(node.clientPort, { files: node.clientFiles });
+  const connection = await connectGrpc(node.clientPort, { host: node.address, files: node.clientFiles });
   const guard = setTimeout(() => connection.close(), 5000);
   try {
     return await connection.ask(path, request);

@@ -55,19 +55,23 @@ export function grpcMessage(protobuf: Uint8Array): Buffer {
 /** Paths of the authority's certificate, and of a client's certificate and key. */
 export type ClientFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;
 
-function socketTo(port: number, files: ClientFiles | null): Socket {
-  if (files === null) return createConnection({ host: '127.0.0.1', port, noDelay: true });
+function socketTo(host: string, port: number, files: ClientFiles | null): Socket {
+  if (files === null) return createConnection({ host, port, noDelay: true });
   const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path));
-  return connectTls({ host: '127.0.0.1', port, ca, cert, key, ALPNProtocols: ['h2'] });
+  return connectTls({ host, port, ca, cert, key, ALPNProtocols: ['h2'] });
 }
 
 /** In the clear without `files`. Rejects with the system's error, or when nothing answers within `timeoutMs`. */
 export function connectGrpc(
   port: number,
-  { timeoutMs = 2000, files = null }: { timeoutMs?: number; files?: ClientFiles | null } = {},
+  {
+    timeoutMs = 2000,
+    files = null,
+    host = '127.0.0.1',
+  }: { host?: string | undefined; timeoutMs?: number; files?: ClientFiles | null } = {},
 ): Promise<GrpcConnection> {
   return new Promise((resolve, reject) => {
-    const socket = socketTo(port, files);
+    const socket = socketTo(host, port, files);
     const guard = setTimeout(() => socket.destroy(new Error(`no answer on port ${port}`)), timeoutMs);
     socket.once('error', reject);
     socket.once('close', () => clearTimeout(guard));

@@ -1,0 +1,68 @@
+// Latency in a cluster that is idle between writes, as most clusters are.
+package main
+
+import (
+	"math/rand"
+	"sort"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+)
+
+const (
+	sparseKey      = "/sparse/key"
+	sparseInterval = 100 * time.Millisecond
+)
+
+func init() {
+	works["sparse"] = sparse
+}
+
+func percentile(values []float64, percent int) float64 {
+	sort.Float64s(values)
+	return values[len(values)*percent/100]
+}
+
+// Sends ten puts per second, to each node in turn. Every node has one watcher of the key.
+func sparse(count int) {
+	type arrival struct {
+		revision int64
+		at       time.Time
+	}
+	var clients []*clientv3.Client
+	arrivals := make(chan arrival, len(endpoints))
+	for _, endpoint := range endpoints {
+		clients = append(clients, connect([]string{endpoint}))
+		responses := connect([]string{endpoint}).Watch(ctx, sparseKey, clientv3.WithCreatedNotify())
+		created := <-responses
+		check(created.Err())
+		go func() {
+			for response := range responses {
+				check(response.Err())
+				for _, event := range response.Events {
+					arrivals <- arrival{event.Kv.ModRevision, time.Now()}
+				}
+			}
+		}()
+	}
+	value, putMs, watchMs := randomValue(smallBytes), make([]float64, count), make([]float64, count)
+	random := rand.New(rand.NewSource(time.Now().UnixNano()))
+	measure(count, func() {
+		for at := range putMs {
+			// A fixed interval would keep the puts in phase with the heartbeats.
+			time.Sleep(sparseInterval/2 + time.Duration(random.Int63n(int64(sparseInterval))))
+			began := time.Now()
+			response, err := clients[at%len(clients)].Put(ctx, sparseKey, value)
+			check(err)
+			putMs[at] = milliseconds(time.Since(began))
+			for range endpoints {
+				event := <-arrivals
+				expect("revision of the event", int(event.revision), int(response.Header.Revision))
+				watchMs[at] = milliseconds(event.at.Sub(began))
+			}
+		}
+		figures["p90 ms"] = percentile(putMs, 90)
+		figures["watchers median ms"] = percentile(watchMs, 50)
+		figures["watchers p90 ms"] = percentile(watchMs, 90)
+	}, func(time.Duration) float64 { return percentile(putMs, 50) })
+}
