@@ -11,6 +11,7 @@ import {
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Entry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import { isAheadOfLog } from '../../cluster-node/server/birth/ahead-of-log.ts';
 import { SnapshotOffers } from '../../cluster-node/server/state/snapshot-offers.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';
@@ -69,6 +70,7 @@ export class Replica {
     this.#configuration = world.firstConfiguration;
     const { newest } = this.snapshots;
     if (newest !== null) this.#restore(newest);
+    if (newest !== null && isAheadOfLog(newest.slot, recovered)) disk().installSnapshot(newest.slot);
     const decidedUpTo = Math.max(recovered.decidedUpTo, this.machine.appliedUpTo);
     while (this.machine.appliedUpTo < decidedUpTo) {
       const slot = this.machine.appliedUpTo + 1;

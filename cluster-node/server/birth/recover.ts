@@ -12,6 +12,7 @@ import { EntryDamagedError } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { WorkMeter } from '../telemetry/work-meter.ts';
+import { isAheadOfLog } from './ahead-of-log.ts';
 import type { LoadedConfig } from './load-config.ts';
 import { configurationAfter } from '../members/membership.ts';
 import { Checksums } from '../state/checksums.ts';
@@ -74,7 +75,8 @@ export async function recoverNode(parts: {
       : 'the log begins later than the snapshots here reach';
     state = await fetchState(minSlot, why);
   }
-  await closeGap(storage, state.machine.appliedUpTo);
+  if (isAheadOfLog(state.machine.appliedUpTo, storage.recovered))
+    await storage.installSnapshot(state.machine.appliedUpTo);
   const checksums = new Checksums();
   const saved = await parts.logNotes.readChecksums();
   const execute = () => {
@@ -111,17 +113,6 @@ export async function recoverNode(parts: {
     await storage.installSnapshot(fetched.machine.appliedUpTo);
     return fetched;
   }
-}
-
-/**
- * Handles a node that ended after it had fetched a peer's snapshot and before its log said so: the slots between log
- * and snapshot are only in the snapshot. (A snapshot that the node took itself never reaches further than its log.)
- */
-async function closeGap(storage: Storage, snapshotSlot: Slot): Promise<void> {
-  const { decidedUpTo, accepted } = storage.recovered;
-  let reached = decidedUpTo;
-  for (const { slot } of accepted) if (slot === reached + 1) reached = slot;
-  if (snapshotSlot > reached) await storage.installSnapshot(snapshotSlot);
 }
 
 /** Applies the decided entries of the log. Returns the configuration in force afterwards, and a slot from which it certainly is. */

@@ -147,9 +147,12 @@ it('takes no entries from a peer that was silent until it is compared again, unl
   const { logs, hear } = nodeAt(5);
   const entries = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo: 9, snapshotSlot: 0 } as const;
   expect(logs.admits(2, entries)).toBe(false);
+  const readSlot = { kind: 'readIndexReply', request: { origin: 1, boot: 1, sequence: 1 }, readSlot: 1 } as const;
+  expect(logs.admits(2, readSlot)).toBe(false);
   hear(2, 5);
   for (const nowMs of [50, 1000]) logs.tick(nowMs);
   expect(logs.admits(2, entries)).toBe(true);
+  expect(logs.admits(2, readSlot)).toBe(true);
   for (let nowMs = 1010; nowMs < 1500; nowMs += 10) logs.tick(nowMs);
   expect(logs.admits(2, entries)).toBe(false);
 });

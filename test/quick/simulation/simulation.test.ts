@@ -60,7 +60,7 @@ describe('the simulator', () => {
   });
 
   it.for([
-    ['accepts below its promise', 2, 'entries are accepted only under the promised ballot', 'accepted under promise'],
+    ['accepts below its promise', 4, 'entries are accepted only under the promised ballot', 'accepted under promise'],
     [
       'shares ballots with another member',
       3,
@@ -74,7 +74,7 @@ describe('the simulator', () => {
     ['does not write down what it learned', 1, 'a decided value is in the log', 'durable before sent'],
     [
       'counts what is decided for a leader that it has left',
-      23,
+      114,
       'a node proposes and votes only under its promised ballot',
       'accepted is of this ballot',
     ],
