@@ -74,9 +74,15 @@ it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout
   expect((await today.run(...`${restore} --identity ${key} --revision ${old}`.split(' '))).result).toMatchObject({
     preview: { backup: { revision: old } },
   });
+  const last = (await synod('kv put size large')).result['revision'];
   expect((await synod(`${restore} --identity ${key} --at ${good} --confirm orders`)).result).toMatchObject({
     preview: { backup: { revision: first }, keys: { changed: 1 } },
   });
+  const { periods } = restorableSchema.parse((await synod(`backup list --from ${store}`)).result);
+  expect(
+    periods.map(({ to }) => to.revision),
+    'the tail of the replaced log is archived',
+  ).toContain(last);
   expect((await synod('kv get colour')).result).toMatchObject({ found: { value: btoa('blue') } });
   expect((await synod('kv get shape')).result).toMatchObject({ found: { value: btoa('round') } });
   expect(readdirSync(join(folder, 'state'))).not.toContain('fetched');
