@@ -30,8 +30,7 @@ export function useMarks(clusterId: string | null): readonly Mark[] {
 function crashMarks(known: readonly Incident[], clusterId: string | null): Mark[] {
   const { nodes = [] } = fleet.get()?.clusters.find((cluster) => cluster.clusterId === clusterId) ?? {};
   return known
-    .filter((incident) => incident.clusterId === clusterId)
-    .flatMap((incident) => [incident, ...(incident.symptoms ?? [])])
+    .flatMap((incident) => (incident.clusterId === clusterId ? [incident, ...(incident.symptoms ?? [])] : []))
     .flatMap(({ crashes = [], hostId }) => {
       const title = `${nodes.find((node) => node.hostId === hostId)?.name ?? 'A node'} crashed`;
       return crashes.map((period) => ({ ...period, title }));

@@ -5,7 +5,6 @@ import { readFingerprint } from '../contract/fingerprint.ts';
 import { type Period, periodNotice } from '../contract/period.ts';
 import { type Bounds, readDuration, type Unreadable } from '../contract/quantities.ts';
 import { readEnd, readTime } from '../contract/times.ts';
-import type { Values } from './command.ts';
 import { note, UsageError } from './context.ts';
 
 export const clusterOption = { '--cluster <cluster>': 'the cluster, if there are several' };
@@ -77,7 +76,7 @@ export const periodOptions = (since: string) => ({
   '--from <time>': { about: 'start: how long ago (15m, 3d), a time (14:02), or a date and time', default: since },
   '--to <time>': { about: 'end, in the same form', default: 'now' },
 });
-type PeriodOptions = Values<ReturnType<typeof periodOptions>>;
+type PeriodOptions = Readonly<Record<'from' | 'to', string>>;
 
 /** Throws UsageError. */
 export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): Period {

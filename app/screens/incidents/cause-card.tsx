@@ -31,12 +31,14 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
   // Each next step appears once: that of the main cause at the top, the others with their evidence.
-  const advised = causes
-    .filter(({ isConsequence }) => !isConsequence)
-    .filter(
-      (one, at, all) =>
-        one.nextStep !== main?.nextStep && all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at,
-    );
+  const advised = new Set(
+    causes
+      .filter(({ isConsequence }) => !isConsequence)
+      .filter(
+        (one, at, all) =>
+          one.nextStep !== main?.nextStep && all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at,
+      ),
+  );
   return (
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
       <p data-testid="cause-sentence">
@@ -62,7 +64,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
                     (cause.isConsequence ? ' (the fault did this)' : ' (in the period, but not the reason)')}
                 </p>
                 <EvidenceLinks evidence={cause.evidence} />
-                {advised.includes(cause) && <NextStep finding={cause} clusterId={clusterId} />}
+                {advised.has(cause) && <NextStep finding={cause} clusterId={clusterId} />}
               </div>
             ))}
           </Fold>

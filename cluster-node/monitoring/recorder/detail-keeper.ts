@@ -4,7 +4,7 @@ import { blockOf, type DetailTrack, detailTracks, MAX_BLOCK_LENGTH, type Stamped
 
 export const MINUTES_BEFORE = 2;
 const MINUTES_AFTER = 1;
-/** Of an anomaly that lasts longer, only the beginning and the end are kept. */
+/** If an anomaly lasts longer, only its beginning and its end are kept. */
 const MINUTES_WHILE_LASTING = 15;
 
 export class DetailKeeper {

@@ -31,7 +31,7 @@ export interface Line extends StampedLine {
 interface DatedFile extends TrackFile {
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
-  /** By boot id: puts a stamp of that boot on the reader's clock. */
+  /** Keyed by boot id: puts a stamp of that boot on the reader's clock. */
   readonly clocks: ReadonlyMap<string, ReturnType<typeof dater>>;
 }
 

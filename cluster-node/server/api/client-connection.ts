@@ -23,7 +23,7 @@ export interface Allowance {
 type Binding = Allowance & { readonly account: ClientAccount };
 
 export class ClientConnection {
-  /** Of the client that has sent the latest request. */
+  /** Belongs to the client that sent the latest request. */
   current: Binding;
   renewsLeases = false;
   /** False if its client has used up its share of the connections. */

@@ -25,7 +25,7 @@ export class FairBudget implements Budget {
     return new FairBudget(this.#capacity, this.#multiple, this);
   }
 
-  /** By all holders together. */
+  /** The total of all holders. */
   get usedRatio(): number {
     return this.#parent?.usedRatio ?? this.held / this.#capacity;
   }

@@ -14,7 +14,7 @@ type Port = Pick<NodePort, 'machine' | 'quotaBytes'>;
 
 export class LeaseShares {
   readonly #port: Port;
-  /** By the machine's entry for a grantor. null: it is no client. */
+  /** Keyed by the machine's entry for a grantor. null: the grantor is not a client. */
   readonly #clients = new WeakMap<object, Client | null>();
   #excessive = { keys: new Set<string>(), atMs: -Infinity };
 

@@ -50,7 +50,7 @@ it('leaves the spelling of every command alone, and accepts the usual verbs for 
     const verb = command.name();
     const others = [...removals, 'destroy'].includes(verb) ? removals : verb === 'list' ? ['ls'] : [];
     for (const typed of [verb, ...others])
-      expect(respelled(pathOf(command).with(-1, typed).join(' '))).toBe(nameOf(command));
+      expect(respelled([...pathOf(command).slice(0, -1), typed].join(' '))).toBe(nameOf(command));
   }
 });
 

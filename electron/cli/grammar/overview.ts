@@ -11,7 +11,7 @@ const jobs = {
   'Other commands:': ['serve', 'completion'],
 };
 
-/** By the path of the command. */
+/** Keyed by the path of the command. */
 export const examples: Readonly<Record<string, readonly string[]>> = {
   '': ['demo', 'host add db1 --address 192.0.2.11 --user ops', 'cluster create orders --hosts db1,db2,db3', 'status'],
   status: ['--watch', 'orders --exit-code'],

@@ -12,7 +12,10 @@ import { cn } from '../../../ui/class-names.ts';
 
 const POLL_MS = 400;
 
-const ArchiveContext = createContext({ archive: {} as ArchiveAccess, setIdentity: (_identity: string) => {} });
+const ArchiveContext = createContext<{ archive: ArchiveAccess; setIdentity: (identity: string) => void }>({
+  archive: {},
+  setIdentity: () => {},
+});
 
 /** The secret key is forgotten when the operator leaves the tab. */
 export function ArchiveScope({ children }: { children: ReactNode }) {

@@ -20,7 +20,7 @@ export const limitOrderSchema = z.object({
   rate: limitRateSchema,
   /** 0 removes the limit. */
   ttlMs: z.number().min(0).max(MAX_LIMIT_TTL_MS),
-  /** Of two orders for one client, the higher version holds. */
+  /** If one client has two orders, the higher version wins. */
   version: z.number().int().min(0),
 });
 export type LimitOrder = z.infer<typeof limitOrderSchema>;

@@ -43,7 +43,7 @@ export class IncidentWatch {
   readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
   readonly #timer = setInterval(() => this.#look(), 1000).unref();
-  /** By cluster id: the latest search. The searches of a cluster run one at a time. */
+  /** The latest search, by cluster id. The searches of a cluster run one at a time. */
   readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
   readonly #stopping = new AbortController();
 

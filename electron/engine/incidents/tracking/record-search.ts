@@ -39,7 +39,7 @@ export class RecordSearch {
   readonly #parts: IncidentParts;
   readonly #options: SearchOptions;
   readonly #progress: SearchProgress;
-  /** By node id: why its record could not be read. */
+  /** Why a node's record could not be read, by node id. */
   readonly #problems = new Map<string, string>();
   #newestTrend: ClusterTrend | null = null;
 

@@ -144,7 +144,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
     return lacking(`${name} no longer has the lists of the beginning of this period.`);
-  // Of old periods, lists are kept only around problems.
+  // For old periods, lists are kept only around problems.
   const listed = union(
     traffic.map(({ atUnixMs, spanMs }) => ({ fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs })),
     LIST_GAP_MS,

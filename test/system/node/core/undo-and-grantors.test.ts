@@ -48,8 +48,10 @@ async function undoBesideLeases({ kv, clients: [client] }: Console, prefix: stri
     target: { kind: 'revisions', spans: [[revision, revision]] },
   });
   const liveLease = { count: 2, keys: [`${prefix}leader`, `${prefix}member`] };
-  for await (const { next, tallies } of runUndo((step) => kv.undo(step), { clusterId, plan: preview.plan, why: null }))
-    if (next === null) expect(tallies).toMatchObject({ changes: { count: 1 }, liveLease });
+  let last: unknown;
+  for await (const progress of runUndo((step) => kv.undo(step), { clusterId, plan: preview.plan, why: null }))
+    last = progress;
+  expect(last).toMatchObject({ next: null, tallies: { changes: { count: 1 }, liveLease } });
   const values: string[] = [];
   for await (const { value } of client.listPrefix(prefix)) values.push(Buffer.from(value).toString());
   expect(values).toEqual(['b', 'a', 'b']);

@@ -39,7 +39,7 @@ export function mainSource(rows: readonly Row[], by: (row: Row) => number): Sour
   return null;
 }
 
-/** By the rise of each client, so that one which has always been busy is not blamed. */
+/** Compares each client's increase, so that a client that has always been busy is not blamed. */
 export function sourceOfRise(nodes: readonly NodeFacts[], period: Period, by: (row: Row) => number): Source | null {
   const before = trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS));
   const now = trafficIn(nodes, period);

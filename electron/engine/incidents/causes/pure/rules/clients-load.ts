@@ -31,7 +31,7 @@ const FLOOD = { concurrent: 100, perSecond: 500 };
 /** A client with fewer watches gets many events only because of what others write. */
 const MANY_WATCHES = 1000;
 
-/** Of every kind, except those that a limit refuses. Nodes of earlier releases count only reads and writes of keys. */
+/** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
 function requests(sample: Sample): number {
   const calls = totalOf(callsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
   return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;

@@ -53,7 +53,7 @@ export const linkSlow: Cause = {
       });
   },
   sign: (facts) => {
-    const [link] = slowLinks(facts).filter((one) => overlap(one, facts));
+    const link = slowLinks(facts).find((one) => overlap(one, facts));
     return link
       ? `a round trip from ${link.receiver.name} to ${link.sender.name} took ${duration(highest(link.parts, tripMs))}`
       : null;

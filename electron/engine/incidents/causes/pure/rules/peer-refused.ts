@@ -65,14 +65,16 @@ export const peerRefused: Cause = {
       const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];
       const links = flaws.map(linkOf);
       const atFault = nodesAtFault(links);
-      const refused = facts.nodes.filter(({ memberSlot }) => links.some((link) => link.refused === memberSlot));
+      const refused = new Set(
+        facts.nodes.filter(({ memberSlot }) => links.some((link) => link.refused === memberSlot)),
+      );
       const nodes = facts.nodes.filter(({ memberSlot }) => atFault.has(memberSlot));
       const behind = nodes.filter(({ memberSlot }) => atFault.get(memberSlot) === 'clock');
       const [node] = nodes;
       if (node === undefined) return [];
       const others = flaws.flatMap(({ sender, receiver }) => [sender, receiver]).filter((one) => !nodes.includes(one));
       const [way, why, mend] = ways.find(([one]) => flaws.some(({ flaw }) => flaw === one)) ?? [];
-      const did = refused.includes(node) ? `was refused by ${namesOf(others)}` : `refused ${namesOf(others)}`;
+      const did = refused.has(node) ? `was refused by ${namesOf(others)}` : `refused ${namesOf(others)}`;
       const told = new Map(flaws.map((flaw) => [`${flaw.receiver.name} reported: ${flaw.text}`, flaw]));
       return {
         ...periodOf(episode),
@@ -82,7 +84,7 @@ export const peerRefused: Cause = {
             ? `${node.name} on ${node.hostName} ${did}`
             : `${namesOf([...nodes, ...others])} refused each other`,
         remark:
-          refused.includes(node) && nodes.length === 1
+          refused.has(node) && nodes.length === 1
             ? why
             : way && `over ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
         evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
