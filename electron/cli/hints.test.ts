@@ -34,7 +34,7 @@ it('leaves out remedies of a later release', () => {
 async function parse(hint: string): Promise<void> {
   const program = createProgram('', { writeErr: () => {} });
   const disarm = (command: Command): void => {
-    if (command.commands.length === 0) command.action(() => {});
+    if (command.commands.length === 0 || command.name() === 'clients') command.action(() => {});
     command.commands.forEach(disarm);
   };
   disarm(program);
