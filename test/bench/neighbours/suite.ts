@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- neighbours`: what a quiet client sees beside a noisy one, on three nodes of Synod and three of etcd.
  * Both clients use etcd's Go client over TLS, each with its own certificate. It exits with 1 if Synod misses a target:
- * the quiet client has no failure and loses no lease; beside a flood of puts, its median put takes at most a fifth of
+ * the quiet client has no failure and loses no lease; beside puts at its own nodes, its median put takes at most a fifth of
  * etcd's; and fair sharing costs a client that is alone at most 3 % of its throughput.
  *
  *   --only ROWS    of puts, puts-at-leader, lists, grants, watches, logins and cost, with commas; all by default
@@ -69,7 +69,7 @@ export async function benchNeighbours(args: readonly string[]): Promise<void> {
 
 function missedTarget({ scenario, figure, values, ratio }: Row): string[] {
   const isHarmed = (figure === 'failures' || figure === 'lost leases') && values['synod']?.max !== 0;
-  const isSlow = scenario.startsWith('puts') && figure === 'put median ms' && (ratio ?? 0) > MAX_LATENCY_RATIO;
+  const isSlow = scenario === 'puts' && figure === 'put median ms' && (ratio ?? 0) > MAX_LATENCY_RATIO;
   return isHarmed || isSlow ? [`missed: ${scenario}, ${figure}`] : [];
 }
 

@@ -69,6 +69,11 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         );
       const busiest = mainSource(traffic.clients, rankings.calls);
       const isFlood = busiest?.name === who && requestRate(busiest, episode) >= FLOOD_RATE;
+      const failedLogins = traffic.methods.find(({ method }) => method === 'Auth/Authenticate')?.calls;
+      const isOfLogins = isCall && (failedLogins?.[refusal.call] ?? 0) > count / 2;
+      const fix = isOfLogins
+        ? 'check its password, and make it reuse its token and wait before it retries'
+        : refusal.fix;
       const refused = `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}`;
       return {
         ...periodOf(episode),
@@ -87,7 +92,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
                 ? { text: 'No client was served', weight: weights.allClients }
                 : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
               advice: joined([
-                isFlood && refusal.fix ? adviceToLimit(busiest, episode, refusal.fix) : refusal.advice,
+                isFlood && fix ? adviceToLimit(busiest, episode, fix) : refusal.advice,
                 advice('The list of clients has their errors.', { kind: 'showClients' }),
               ]),
             }),

@@ -61,6 +61,15 @@ test.each([
   expect(advised()).toEqual(expected);
 });
 
+test.each([
+  ['Auth/Authenticate', ['limitClient api at 10.0.0.7 1']],
+  ['KV/Put', []],
+])('a client whose %s keeps failing without a valid user gets the advice %j', (method, expected) => {
+  suffer([2], { unauthenticatedCalls: 90 });
+  record(30, [sent('api', method, { calls: { unauthenticated: 900 } })]);
+  expect(advised()).toEqual(expected);
+});
+
 test('lease grants are load, and an application at several addresses is named as one', () => {
   suffer([2], { okCalls: 6883, callP99Ms: 150 });
   record(
