@@ -60,11 +60,10 @@ const LAST_WORD_MS = 100;
 const SWEPT_VERSIONS_PER_MS = 100;
 /** A service manager waits ten seconds for a node to stop. */
 const REWRITE_ON_STOP_MS = 6000;
-const BOOT_BITS = 48;
 
 export class SynodNode {
   /** Identifies this run of the node. */
-  readonly #boot = randomInt(1, 2 ** BOOT_BITS - 1);
+  readonly #boot = randomInt(1, 2 ** 48 - 1);
   readonly #parts: NodeParts;
   readonly #memory: MemoryWatch;
   readonly #faults: NodeFaults;
