@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { postMortemSchema } from '../../../contract/causes.ts';
@@ -26,7 +29,8 @@ beforeEach(() => {
       endedAtUnixMs: at(30),
     } as Incident,
   ];
-  const store = new FleetStore({ path: ':memory:', clock: () => now });
+  const folder = mkdtempSync(join(tmpdir(), 'synod-post-mortems-'));
+  const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: () => now });
   vi.spyOn(store, 'getCluster').mockReturnValue({} as ReturnType<FleetStore['cluster']>);
   parts = {
     store,
@@ -42,6 +46,7 @@ beforeEach(() => {
     }),
   };
   saver = new PostMortems(parts);
+  return () => rmSync(folder, { recursive: true });
 });
 
 afterEach(async () => {
