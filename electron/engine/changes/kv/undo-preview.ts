@@ -36,7 +36,7 @@ const MUCH_BYTES = 16 * 2 ** 20;
 const TITLED_SPANS = 3;
 const TITLED_PATTERNS = 5;
 /** Each step sends their revisions, which must fit the smallest request that a cluster can allow. */
-const MOST_PICKED = 20_000;
+const MAX_PICKED = 20_000;
 
 type Since = Extract<UndoQuestion['target'], { kind: 'since' }>;
 
@@ -136,10 +136,10 @@ async function spansSince(
       const name = stamp?.author.kind === 'expiry' ? 'expiry of a lease' : byText(stamp);
       counts.set(name, (counts.get(name) ?? 0) + 1);
     }
-    if (picked.length > MOST_PICKED)
+    if (picked.length > MAX_PICKED)
       throw new FailureError({
         kind: 'refused',
-        message: `More than ${MOST_PICKED.toLocaleString('en-US')} changes match, which is too many to pick one by one.`,
+        message: `More than ${MAX_PICKED.toLocaleString('en-US')} changes match, which is too many to pick one by one.`,
         nextStep: 'Undo longer prefixes one after the other, or all changes of this prefix, whoever made them.',
       });
     hasUnrecorded ||= page.hasUnrecorded;
@@ -224,7 +224,7 @@ function refuseFuture(revision: number, { cluster, now }: { cluster: string; now
 function compacted(revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchRevision',
-    message: `What the keys were before revision ${revision} was compacted away.`,
+    message: `The values from before revision ${revision} have been compacted.`,
     nextStep: 'Older values are only in backups.',
     remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
   });

@@ -130,8 +130,7 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
     return {
       kind,
       message: 'Then the history was compacted, and no longer has the earlier values of the rest.',
-      nextStep:
-        'If the log follows the backups, restore the revision before the change as a new cluster, and copy the keys from there. Otherwise they are only in backups now.',
+      nextStep: 'Restore a backup from before the change as a new cluster, and copy the remaining keys from it.',
       remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
     };
   if (refusal === 'notLeader')
