@@ -2,6 +2,7 @@
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Explanation, Finding, Report } from './causes.ts';
 import { durationQualifier, type Symptom } from './incidents.ts';
+import { formatTime, formatZonedTime } from './times.ts';
 
 /** Names, such as "node-1" and "ops@desk", keep their case. */
 export const capitalized = (text: string) => text.replace(/^[a-z](?=[a-z]*[ :])/, (letter) => letter.toUpperCase());
@@ -63,8 +64,7 @@ export function markdownOf(
 ): string[] {
   const { title, figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
-  const clock = new Intl.DateTimeFormat('sv', { dateStyle: 'short', timeStyle: 'medium', timeZone });
-  const time = (unixMs: number) => clock.format(unixMs);
+  const time = (unixMs: number) => `${formatTime(unixMs, timeZone)} (${timeZone})`;
   const item = (text = '') => `- ${escaped(text)}`;
   const proven = (one: Finding) => [
     item(`${one.title}: ${one.text}`),
@@ -72,7 +72,7 @@ export function markdownOf(
   ];
   const sections = {
     Effect: figures.map(({ label, value, note }) => item(`${label}: ${value}${note && ` (${note})`}`)),
-    Timeline: timeline.map(({ atUnixMs, text }) => item(`${time(atUnixMs)} ${text}`)),
+    Timeline: timeline.map(({ atUnixMs, text }) => item(`${formatZonedTime(atUnixMs, timeZone)} ${text}`)),
     Cause: reasons.flatMap(proven),
     'What the fault did': consequences.flatMap(proven),
     'What to do': todo.map(({ nextStep }) => item(nextStep)),
@@ -80,8 +80,8 @@ export function markdownOf(
     'Not known': explanation.notKnown.map((text) => item(text)),
   };
   const when = incident
-    ? `began ${time(incident.beganAtUnixMs)} (${timeZone}), duration: ${durationInWords(incident, explanation.toUnixMs)}`
-    : `${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)} (${timeZone})`;
+    ? `began ${time(incident.beganAtUnixMs)}, duration: ${durationInWords(incident, explanation.toUnixMs)}`
+    : `${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)}`;
   return [
     `# ${escaped(title)}`,
     '',

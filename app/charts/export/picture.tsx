@@ -66,7 +66,7 @@ function Picture({ subject, chart, faults, marks }: Pictured) {
         {subject} · {title} ({unit}){chart.spike && `, peak ${chart.format(chart.spike.value)}`}
       </text>
       <text x={size.width - 24} y={32} fontSize={13} textAnchor="end" fill="var(--color-dim)">
-        {inUtc(fromUnixMs)} to {inUtc(toUnixMs)} UTC
+        {inUtc(fromUnixMs)} UTC to {inUtc(toUnixMs)} UTC
       </text>
       <text x={24} y={60} fontSize={13}>
         {lines.map((line) => (

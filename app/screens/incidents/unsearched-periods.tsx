@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { calls } from '../../state/calls.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
-import { formatTime } from '../../../electron/contract/times.ts';
+import { formatMoment } from '../../words/format.ts';
 
 const REFRESH_MS = 2000;
 
@@ -22,7 +22,7 @@ export function UnsearchedPeriods({ clusterId }: { clusterId: string }) {
         {periods.map(({ fromUnixMs, toUnixMs, text }) => (
           <li key={`${fromUnixMs} ${text}`} className="[overflow-wrap:anywhere]">
             <span className="mr-3 tabular-nums">
-              {formatTime(fromUnixMs)} to {formatTime(toUnixMs)}
+              {formatMoment(fromUnixMs)} to {formatMoment(toUnixMs)}
             </span>
             <span className="text-dim">{text}</span>
           </li>

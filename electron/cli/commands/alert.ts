@@ -15,7 +15,7 @@ import {
 import { deliveryAdvice } from '../../contract/delivery-advice.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeProxy } from '../../contract/proxy.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { command, type Given, group, type Values } from '../command.ts';
@@ -213,12 +213,14 @@ function describeAlerts({ name, alerts, proxy }: ClusterView): Lines {
     `Problems are reported after ${formatDuration(afterMs)}. Messages link to ${url ?? 'the desktop application'}.`,
     proxy ? `proxy: ${describeProxy(proxy)}` : [],
     receivers.flatMap(({ name: receiver, failures }) =>
-      failures.map((one) => `failing: ${one.node} to ${receiver} since ${formatTime(one.sinceUnixMs)}: ${one.reason}`),
+      failures.map(
+        (one) => `failing: ${one.node} to ${receiver} since ${formatZonedTime(one.sinceUnixMs)}: ${one.reason}`,
+      ),
     ),
-    silences.map(({ host, untilUnixMs }) => `silenced: ${host ?? 'all'}, until ${formatTime(untilUnixMs)}`),
+    silences.map(({ host, untilUnixMs }) => `silenced: ${host ?? 'all'}, until ${formatZonedTime(untilUnixMs)}`),
     firing === null ? 'firing: unknown, because no node reports' : firing.length === 0 ? 'firing: nothing' : [],
     (firing ?? []).map(
-      (one) => `firing: ${one.title}, since ${formatTime(one.sinceUnixMs)}${one.isSilenced ? ' (silenced)' : ''}`,
+      (one) => `firing: ${one.title}, since ${formatZonedTime(one.sinceUnixMs)}${one.isSilenced ? ' (silenced)' : ''}`,
     ),
   ];
 }

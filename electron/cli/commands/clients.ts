@@ -10,7 +10,7 @@ import {
   trafficTables,
 } from '../../contract/client-tables.ts';
 import type { TrafficReport } from '../../contract/clients.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import { command } from '../command.ts';
 import { CommandFailure, note, printResult, UsageError } from '../context.ts';
 import { findNode } from '../find.ts';
@@ -110,7 +110,7 @@ const timeOfDay = (unixMs: number) => new Date(unixMs).toTimeString().slice(0, 8
 function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, isLive: boolean): Lines {
   const when = isLive
     ? `in the last ${formatDuration(roughly(toUnixMs - fromUnixMs))}`
-    : `from ${formatTime(fromUnixMs)} to ${formatTime(toUnixMs)}`;
+    : `from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
   if (clients.length === 0) return `No requests to ${listed(countedBy, 'or')} ${when}.`;
   const rule = 'The flight records keep the first three of each list for every five seconds. Holdings are peaks.';
   return [`Requests to ${listed(countedBy)} ${when}.`, isLive ? [] : rule];

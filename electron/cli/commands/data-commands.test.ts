@@ -171,3 +171,13 @@ it('says how to go on with an undo that is stopped, and how to take it back', as
 it('fails if a later write keeps an undo from every key', async () => {
   expect([(await failureOf('kv undo --revision 2 --yes'))?.kind, valueNow()]).toEqual(['refused', 'bad']);
 });
+
+it.each(['kv changes', 'kv versions limits', 'kv undo other/ --to 2m'])(
+  '%s shows a time with its zone',
+  async (line) => {
+    await recordMistake();
+    vi.mocked(print).mockClear();
+    expect(await failureOf(line)).toBeNull();
+    expect(JSON.stringify(vi.mocked(print).mock.calls)).toMatch(/ \d\d:\d\d:\d\d (UTC|[+-]\d\d:\d\d)/);
+  },
+);

@@ -4,7 +4,7 @@ import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
 import type { ArchiveAccess, Unread } from '../../contract/kv.ts';
 import type { Columns } from '../../contract/tables.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { identityOf } from '../backup-source.ts';
@@ -83,7 +83,7 @@ async function withArchiveProgress<T>(client: EngineClient, clusterId: string, w
 /** Time and author, and the reason if a row has one. */
 export function stampColumns<Row extends { stamp: Stamp | null }>(rows: readonly Row[]): Columns<Row> {
   return {
-    time: ({ stamp }) => (stamp === null ? NOT_RECORDED : formatTime(stamp.atUnixMs)),
+    time: ({ stamp }) => (stamp === null ? NOT_RECORDED : formatZonedTime(stamp.atUnixMs)),
     by: ({ stamp }) => (stamp === null ? '' : byText(stamp)),
     ...(rows.some(({ stamp }) => whyText(stamp) !== '') && { why: ({ stamp }: Row) => whyText(stamp) }),
   };

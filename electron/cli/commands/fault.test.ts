@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import { rendered } from '../lines.ts';
 import { checkOrder, faultTable, wordOf } from './fault.ts';
 
@@ -26,5 +26,8 @@ it('gives the end of a healed fault, and the deadline only of one that holds', (
       { ...fault, state: 'healed', endedAtUnixMs: 5000 },
     ]),
   );
-  expect(lines.slice(1).map((line) => line.slice(-19))).toEqual([formatTime(60_000), formatTime(5000)]);
+  expect(lines.slice(1).map((line) => line.split('  ').at(-1))).toEqual([
+    formatZonedTime(60_000),
+    formatZonedTime(5000),
+  ]);
 });

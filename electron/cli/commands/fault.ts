@@ -32,7 +32,7 @@ import {
 import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
 import { between, namedPartition, type PartitionName, partitionNames } from '../../contract/partitions.ts';
 import { findTargetsIn, targetRoles } from '../../contract/targets.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { act, actAll } from '../act.ts';
 import { command, group, type Values } from '../command.ts';
@@ -239,8 +239,8 @@ export function faultTable(faults: readonly FaultView[]): Lines {
       fault: (one) => one.faultId,
       state: (one) => one.state,
       what: (one) => one.title,
-      from: (one) => formatTime(one.injectedAtUnixMs),
-      until: (one) => formatTime(one.endedAtUnixMs ?? one.healsAtUnixMs),
+      from: (one) => formatZonedTime(one.injectedAtUnixMs),
+      until: (one) => formatZonedTime(one.endedAtUnixMs ?? one.healsAtUnixMs),
     }) ?? 'No faults.',
     faults.map(({ faultId, command }) =>
       command?.failure ? `${faultId}: ${command.failure.message} ${command.failure.nextStep}` : [],

@@ -1,7 +1,7 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
 import type { Explanation, Finding, Report } from '../../contract/causes.ts';
 import { findingsIn, reportIn } from '../../contract/post-mortem.ts';
-import { formatTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../contract/times.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type Lines, paragraphs } from '../lines.ts';
 
@@ -52,7 +52,7 @@ function headlineOf(explanation: Explanation): string {
 
 const headOf = ({ title, text }: Finding) => `${title}: ${text}`;
 const figureLine = ({ label, value, note }: Report['figures'][number]) => `${label}: ${value}${note && ` (${note})`}`;
-const timelineLine = ({ atUnixMs, text }: Report['timeline'][number]) => `${formatTime(atUnixMs)}  ${text}`;
+const timelineLine = ({ atUnixMs, text }: Report['timeline'][number]) => `${formatZonedTime(atUnixMs)}  ${text}`;
 
 export function detailsOf(explanation: Explanation): Lines {
   const { ruledOut, notKnown, remedies } = explanation;

@@ -12,7 +12,7 @@ import {
 import { durationInWords, markdownOf } from '../../contract/post-mortem.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
-import { formatTime, readTime } from '../../contract/times.ts';
+import { formatZonedTime, readTime } from '../../contract/times.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command, group } from '../command.ts';
@@ -55,7 +55,7 @@ export const incidentCommands = [
       );
       const gaps = unsearched.map(({ clusterId, fromUnixMs, toUnixMs, text }) => {
         const name = fleet.clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
-        return `  ${name}, ${formatTime(fromUnixMs)} to ${formatTime(toUnixMs)}: ${text}`;
+        return `  ${name}, ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}: ${text}`;
       });
       printResult(given, { incidents, unsearched }, () =>
         paragraphs([
@@ -101,7 +101,7 @@ export const incidentCommands = [
     async run(given, client, atUnixMs) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const note = await client.incidents.addNote({ clusterId, atUnixMs, text: given.text });
-      printResult(given, { note }, () => `Note ${note.noteId} is attached to ${formatTime(atUnixMs)}.`);
+      printResult(given, { note }, () => `Note ${note.noteId} is attached to ${formatZonedTime(atUnixMs)}.`);
     },
   }),
   command('incident remove-note <id>', {
@@ -181,7 +181,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
 
 const incidentColumns: Columns<Incident> = {
   id: (one) => one.incidentId,
-  began: (one) => formatTime(one.beganAtUnixMs),
+  began: (one) => formatZonedTime(one.beganAtUnixMs),
   lasted,
   level: (one) => one.level,
   what: ({ title, symptoms }) =>
@@ -193,7 +193,7 @@ function lasted(symptom: Symptom): string {
 }
 
 function symptomLines(symptom: Symptom): string[] {
-  return [`${formatTime(symptom.beganAtUnixMs)}  ${symptom.title} (${lasted(symptom)})`, `  ${symptom.text}`];
+  return [`${formatZonedTime(symptom.beganAtUnixMs)}  ${symptom.title} (${lasted(symptom)})`, `  ${symptom.text}`];
 }
 
 function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'actions' | 'notes'>): string[] {
@@ -205,5 +205,5 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     ...notes.map(({ atUnixMs, noteId, who, text }) => [atUnixMs, `note ${noteId} by ${who}: ${text}`] as const),
   ]
     .sort(([a], [b]) => a - b)
-    .map(([atUnixMs, text]) => `${formatTime(atUnixMs)}  ${text}`);
+    .map(([atUnixMs, text]) => `${formatZonedTime(atUnixMs)}  ${text}`);
 }

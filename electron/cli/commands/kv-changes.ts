@@ -14,7 +14,7 @@ import {
   type UndoQuestion,
 } from '../../contract/key-undo.ts';
 import type { ArchiveAccess } from '../../contract/kv.ts';
-import { formatTime, isRelativeTime } from '../../contract/times.ts';
+import { formatZonedTime, isRelativeTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
 import { command, type Values } from '../command.ts';
@@ -195,12 +195,12 @@ function targetOf(given: Values<typeof targetOptions> & { prefix?: string | unde
 function describe(change: ListedChange): string {
   const { stamp, revision, isOneKey } = change;
   const keys = isOneKey ? changedKeysText(change) : `(${changedKeysText(change)})`;
-  const made = stamp === null ? '' : ` at ${formatTime(stamp.atUnixMs)}, by ${byText(stamp)}`;
+  const made = stamp === null ? '' : ` at ${formatZonedTime(stamp.atUnixMs)}, by ${byText(stamp)}`;
   return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
 }
 
 /** Throws CommandFailure if no key is as it was, and none can be taken back. */
-function withoutWrites({ title, tallies, warnings }: UndoPreview): () => string[] {
+function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): () => string[] {
   const same = tallies.same.count;
   if (same === 0 && keysLeft(tallies) > 0)
     throw new CommandFailure({
@@ -211,7 +211,7 @@ function withoutWrites({ title, tallies, warnings }: UndoPreview): () => string[
     });
   const why =
     same === 0 ? 'no such key was changed' : `${keyCount(same)} ${same === 1 ? 'is' : 'are'} as before already`;
-  return () => [`Nothing to undo: ${why}.`, ...warnings];
+  return () => [`${title}.`, `Nothing to undo: ${why}.`, ...notes, ...warnings];
 }
 
 /** Ctrl-C stops after the running step. A failure has the commands that go on and that go back. */

@@ -13,9 +13,8 @@ import { linkToKey } from '../../../../route/data-places.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
-import { formatCount } from '../../../../words/format.ts';
+import { formatCount, formatMoment } from '../../../../words/format.ts';
 import { RowName } from '../panes.tsx';
-import { timeText } from './filter.ts';
 
 /** One row for each revision. `onUndo` null: nothing can be changed here. */
 export function ChangeTable(props: {
@@ -55,7 +54,7 @@ export function ChangeTable(props: {
 
 function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
   return {
-    time: ({ stamp }) => (stamp ? timeText(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
+    time: ({ stamp }) => (stamp ? formatMoment(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
     change: (one) => (
       <span className={cn(one.deletes > 0 && 'text-bad', one.puts + one.deletes > 1 && 'font-semibold')}>
         {changeText(one)}
@@ -89,7 +88,7 @@ export function ChangeSentence({ change }: { change: ListedChange }) {
       {stamp && (
         <>
           {' '}
-          at <b className="whitespace-nowrap">{timeText(stamp.atUnixMs)}</b> by <b>{byText(stamp)}</b>
+          at <b className="whitespace-nowrap">{formatMoment(stamp.atUnixMs)}</b> by <b>{byText(stamp)}</b>
         </>
       )}
       {whyText(stamp) !== '' && (

@@ -6,8 +6,9 @@ import { addressWith, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
+import { formatMoment } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
-import { patternsIn, patternsProblem, timeText, typedTime } from './filter.ts';
+import { patternsIn, patternsProblem, typedTime } from './filter.ts';
 
 export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo: boolean; onUndo: () => void }) {
   const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
@@ -91,7 +92,7 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
       placeholder={props.placeholder}
       className="w-40"
       problem={problem}
-      value={typed ?? (props.unixMs === null ? '' : timeText(props.unixMs))}
+      value={typed ?? (props.unixMs === null ? '' : formatMoment(props.unixMs))}
       onChange={({ target }) => {
         setTyped(target.value);
         setProblem(null);

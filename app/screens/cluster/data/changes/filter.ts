@@ -4,7 +4,6 @@ import { patternProblem } from '../../../../../cluster-node/shared/contract/clie
 import { readTime } from '../../../../../electron/contract/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';
-import { formatClock, formatDate } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
 
 export const noFilter = { prefix: null, match: null, by: null, from: null, to: null, deletions: null };
@@ -32,9 +31,6 @@ export function patternsProblem(patterns: readonly string[] = []): string | null
 export function isFiltered({ prefix, match = [], by, fromUnixMs, toUnixMs, onlyDeletions }: ChangeFilter): boolean {
   return prefix !== '' || match.length > 0 || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
 }
-
-/** In a form that `typedTime` reads. */
-export const timeText = (unixMs: number): string => `${formatDate(unixMs)} ${formatClock(unixMs)}`;
 
 export function typedTime(text: string): ReturnType<typeof readTime> {
   return readTime(text, { nowUnixMs: engineNow(), timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });

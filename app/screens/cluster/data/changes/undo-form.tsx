@@ -5,8 +5,9 @@ import type { Spans } from '../../../../../cluster-node/shared/contract/clients/
 import type { UndoQuestion } from '../../../../../electron/contract/key-undo.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { TextField, useField } from '../../../../ui/field.tsx';
+import { formatMoment } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
-import { filterIn, patternsIn, patternsProblem, timeText, typedTime } from './filter.ts';
+import { filterIn, patternsIn, patternsProblem, typedTime } from './filter.ts';
 
 /** A filter fills the form at first. */
 export type Undoing = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: Spans }) | ChangeFilter;
@@ -25,7 +26,7 @@ export function useQuestion(undoing: Undoing): Question {
   const [onlyDeletions, setOnlyDeletions] = useState(first.onlyDeletions);
   // A time is read once, when it is typed, so that "10m" does not move.
   const [{ text, time }, setTime] = useState<{ text: string; time: ReturnType<typeof typedTime> | null }>({
-    text: first.fromUnixMs === null ? '' : timeText(first.fromUnixMs),
+    text: first.fromUnixMs === null ? '' : formatMoment(first.fromUnixMs),
     time: first.fromUnixMs,
   });
   if ('spans' in undoing)
@@ -42,7 +43,7 @@ export function useQuestion(undoing: Undoing): Question {
         label="Since"
         placeholder="14:02, or 15m ago"
         className="w-48"
-        hint={isRead && timeText(time) !== text ? timeText(time) : undefined}
+        hint={isRead && formatMoment(time) !== text ? formatMoment(time) : undefined}
         problem={isRead ? null : time?.message}
         value={text}
         onChange={({ target: { value } }) => setTime({ text: value, time: value.trim() ? typedTime(value) : null })}

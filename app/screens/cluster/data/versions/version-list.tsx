@@ -6,7 +6,7 @@ import { byText, NOT_RECORDED, whyText } from '../../../../../electron/contract/
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
-import { formatClock, formatCount, formatDate } from '../../../../words/format.ts';
+import { formatCount, formatMoment } from '../../../../words/format.ts';
 
 /** The versions of a key, newest first. One is shown, and any other can be compared with it. */
 export function VersionList(props: {
@@ -89,7 +89,7 @@ function Made({ stamp }: { stamp: Stamp | null }) {
   const why = whyText(stamp);
   return (
     <span className="block text-2xs text-dim [overflow-wrap:anywhere]">
-      {formatDate(stamp.atUnixMs)} {formatClock(stamp.atUnixMs)}
+      {formatMoment(stamp.atUnixMs)}
       <span className="block">{byText(stamp)}</span>
       {why !== '' && (
         <q className="line-clamp-2" title={why}>

@@ -1,6 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { FaultPeriod } from '../../../../contract/history.ts';
 import { findingsIn, markdownOf, reportIn } from '../../../../contract/post-mortem.ts';
+import { readTime } from '../../../../contract/times.ts';
 import { explain } from './explain.ts';
 import { at, calmDown, end, facts, hear, node, nothing, slots, suffer } from './records-under-test.ts';
 import { causes } from './registry.ts';
@@ -31,7 +32,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
   expect(markdownOf(explain(facts, 'UTC'), { cluster: 'orders', timeZone: 'UTC' }).join('\n')).toMatchInlineSnapshot(`
     "# Writes through node-3 stopped: injected partition
 
-    Cluster orders, 2026-03-01 14:02:15 to 2026-03-01 14:02:40 (UTC).
+    Cluster orders, 2026-03-01 14:02:15 (UTC) to 2026-03-01 14:02:40 (UTC).
 
     ## Effect
 
@@ -42,13 +43,13 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     ## Timeline
 
-    - 2026-03-01 14:02:18 Before: node-1 led, and 3 of 3 nodes were recorded as working.
-    - 2026-03-01 14:02:20 An operator injected the fault "a test".
-    - 2026-03-01 14:02:20 The links of node-3 carried no messages.
-    - 2026-03-01 14:02:20 Writes through node-3 stopped.
-    - 2026-03-01 14:02:30 The fault ended after 10 s.
-    - 2026-03-01 14:02:30 The effect on clients ended.
-    - 2026-03-01 14:02:31 Every node worked and had caught up.
+    - 2026-03-01 14:02:18 UTC Before: node-1 led, and 3 of 3 nodes were recorded as working.
+    - 2026-03-01 14:02:20 UTC An operator injected the fault "a test".
+    - 2026-03-01 14:02:20 UTC The links of node-3 carried no messages.
+    - 2026-03-01 14:02:20 UTC Writes through node-3 stopped.
+    - 2026-03-01 14:02:30 UTC The fault ended after 10 s.
+    - 2026-03-01 14:02:30 UTC The effect on clients ended.
+    - 2026-03-01 14:02:31 UTC Every node worked and had caught up.
 
     ## Cause
 
@@ -168,6 +169,19 @@ it('names every cause in at most six words', () => {
       .map(({ brief }) => brief('node-1'))
       .filter((text) => text.split(' ').length > 6),
   ).toEqual([]);
+});
+
+it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that mean the same in Tokyo', (timeZone) => {
+  cutOff();
+  // The clocks in Berlin showed this time twice.
+  const explanation = { ...explain(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
+  const text = markdownOf(explanation, { cluster: 'orders', timeZone }).join('\n');
+  const times = text.match(/\d{4}-\S+ [\d:]{8}( UTC| [+-][\d:]+)?( \(\S+\))?/g) ?? [];
+  expect(times.map((time) => readTime(time, { nowUnixMs: at(60), timeZone: 'Asia/Tokyo' }))).toEqual([
+    explanation.fromUnixMs,
+    explanation.toUnixMs,
+    ...reportIn(explanation).timeline.map(({ atUnixMs }) => atUnixMs),
+  ]);
 });
 
 it("keeps a user's words as text in a ticket", () => {
