@@ -23,11 +23,16 @@ import { type SystemError, systemErrorOf } from '../shared/contract/common/syste
 import type { FatalLine } from '../programs/supervisor/fatal-line.ts';
 
 /**
- * How often a function is called before V8 optimizes it: a quarter and a third of the defaults, so that a node that
- * has just started, or has just begun to lead, reaches full speed sooner. This is set after the start, because
- * compiling code that runs only once does not pay.
+ * How often a function is called before V8 optimizes it. The quick compiler (Maglev) starts early, so that a node that
+ * has just started, or has just begun to lead, soon runs compiled code. The expensive one (TurboFan) starts late: it
+ * would take a quarter of the node's CPU during its first load. This is set after the start, because compiling code
+ * that runs only once does not pay.
  */
-const EARLY_COMPILING = ['--invocation-count-for-maglev=100', '--invocation-count-for-turbofan=1000'];
+const COMPILE_THRESHOLDS = [
+  '--invocation-count-for-maglev=100',
+  '--minimum-invocations-after-ic-update=100',
+  '--invocation-count-for-turbofan=20000',
+];
 /**
  * Runs a full collection when heap and buffers together have grown to four times the heap. By default V8 often allows
  * much less growth. A node's heap is small compared with what passes through its buffers, so under load V8 would
@@ -125,7 +130,7 @@ export async function runNode(configPath: string): Promise<number> {
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
-    tuneV8(EARLY_COMPILING);
+    tuneV8(COMPILE_THRESHOLDS);
     serviceManager.ready();
     void downtime.crashWhenDue();
     sleep(REHEARSE_AFTER_MS, null, { ref: false })
