@@ -25,14 +25,24 @@ export class FairQueue<Item> {
 
   shift(): Item | undefined {
     for (const [application, clients] of this.#applications)
-      for (const [key, items] of clients) {
-        clients.delete(key);
-        if (items.length > 1) clients.set(key, items);
-        this.#applications.delete(application);
-        if (clients.size > 0) this.#applications.set(application, clients);
-        this.size -= 1;
-        return items.shift();
-      }
+      for (const key of clients.keys()) return this.#take(application, key);
     return undefined;
+  }
+
+  /** Takes the oldest item of one client, which uses up that client's turn. */
+  shiftOf({ key, client }: KeyedClient): Item | undefined {
+    return this.#take(applicationOf(client), key);
+  }
+
+  #take(application: string, key: string): Item | undefined {
+    const clients = this.#applications.get(application);
+    const items = clients?.get(key);
+    if (clients === undefined || items === undefined) return undefined;
+    clients.delete(key);
+    if (items.length > 1) clients.set(key, items);
+    this.#applications.delete(application);
+    if (clients.size > 0) this.#applications.set(application, clients);
+    this.size -= 1;
+    return items.shift();
   }
 }

@@ -63,6 +63,33 @@ test('two heavy clients get equal shares, however many requests they send at onc
   expect(served.filter(({ who }) => who === quiet).length / served.length).toBeCloseTo(0.5, 1);
 });
 
+test('light clients that fill the lane do not starve those in the queue', () => {
+  const callers = many(40, (at) => client('fleet', String(at)));
+  const { served } = simulate(callers, { perMs: 1 });
+  expect(new Set(served.map(({ who }) => who)).size).toBe(callers.length);
+});
+
+test("a burst of short requests does not wait for another client's long ones", () => {
+  const turns: (() => void)[] = [];
+  const lane = new RequestLane({
+    minSeats: 8,
+    minSeatsPerMs: 0,
+    targetMs: () => -1,
+    isContended: () => true,
+    nowMs: () => 0,
+    afterTurn: (run) => turns.push(run),
+  });
+  const started = { long: 0, short: 0 };
+  for (const who of many(100, () => client('noisy'))) lane.submit({ who, seats: 1, start: () => started.long++ });
+  const start = (release: () => void) => {
+    started.short++;
+    release();
+  };
+  for (const who of many(20, () => quiet)) lane.submit({ who, seats: 1, start });
+  for (const turn of turns) turn();
+  expect(started).toEqual({ long: 8, short: 20 });
+});
+
 test('a slow link is no overload', () => {
   expect(
     simulate(

@@ -42,9 +42,11 @@ export class RequestLane {
   readonly #seatsOfClients = new Map<string, number>();
   readonly #seatsOfApplications = new Map<string, number>();
   #seats = 0;
+  /** The part of `#seats` that light clients took without waiting for their turn. */
+  #bypassSeats = 0;
   /** While clients compete. */
   #limit: number;
-  #finished: { readonly request: LaneRequest; readonly startedAtMs: number }[] = [];
+  #finished: { readonly request: LaneRequest; readonly startedAtMs: number; readonly isBypass: boolean }[] = [];
   #isTurnDue = false;
   /** A round ends when a request that started in it has finished. */
   #round = { beganAtMs: 0, fastestMs: Infinity };
@@ -72,7 +74,8 @@ export class RequestLane {
 
   submit(request: LaneRequest): void {
     const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit;
-    if (hasRoom || this.#isLight(request.who)) this.#start(request, this.#options.nowMs());
+    if (hasRoom || (this.#isLight(request.who) && !this.#queue.has(request.who)))
+      this.#start(request, this.#options.nowMs(), !hasRoom);
     else this.#queue.push(request.who, request);
   }
 
@@ -85,16 +88,16 @@ export class RequestLane {
   #isLight(who: KeyedClient): boolean {
     return (
       (this.#seatsOfClients.get(who.key) ?? 0) < LIGHT_SEATS &&
-      (this.#seatsOfApplications.get(applicationOf(who.client)) ?? 0) < this.#limit + this.#options.minSeats &&
-      !this.#queue.has(who)
+      (this.#seatsOfApplications.get(applicationOf(who.client)) ?? 0) < this.#limit + this.#options.minSeats
     );
   }
 
-  #start(request: LaneRequest, startedAtMs: number): void {
+  #start(request: LaneRequest, startedAtMs: number, isBypass: boolean): void {
+    if (isBypass) this.#bypassSeats += request.seats;
     this.#charge(request.who, request.seats);
     // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
     request.start(() => {
-      this.#finished.push({ request, startedAtMs });
+      this.#finished.push({ request, startedAtMs, isBypass });
       this.#askForTurn();
     });
   }
@@ -115,18 +118,30 @@ export class RequestLane {
     this.#isTurnDue = false;
     const nowMs = this.#options.nowMs();
     let latestStartMs = -Infinity;
-    for (const { request, startedAtMs } of this.#finished) {
+    const finished = this.#finished;
+    for (const { request, startedAtMs, isBypass } of finished) {
+      if (isBypass) this.#bypassSeats -= request.seats;
       this.#charge(request.who, -request.seats);
       latestStartMs = Math.max(latestStartMs, startedAtMs);
     }
     this.#finished = [];
     this.#round.fastestMs = Math.min(this.#round.fastestMs, nowMs - latestStartMs);
     if (latestStartMs >= this.#round.beganAtMs) this.#endRound(nowMs);
+    this.#startInTurn(nowMs);
+    // Otherwise each request of a short burst would wait for a long request of another client to end.
+    for (const { request } of finished) {
+      const next = this.#queue.size > 0 && this.#isLight(request.who) && this.#queue.shiftOf(request.who);
+      if (next) this.#start(next, nowMs, true);
+    }
+  }
+
+  /** The queue always gets `minSeats`. Otherwise light clients that together fill the lane would starve it. */
+  #startInTurn(nowMs: number): void {
     const limit = this.#options.isContended(nowMs) ? this.#limit : MAX_SEATS;
-    while (this.#seats < limit) {
+    while (this.#seats < limit || this.#seats - this.#bypassSeats < this.#options.minSeats) {
       const request = this.#queue.shift();
       if (request === undefined) return;
-      this.#start(request, nowMs);
+      this.#start(request, nowMs, false);
     }
   }
 
