@@ -85,6 +85,15 @@ test('a node that missed the removal does not bring the limit back, even if the 
   expect([first, second].flatMap(({ limits }) => limits.active())).toEqual([]);
 });
 
+test('an expired limit does not return after a restart with a clock that is behind', async () => {
+  await start(1).exchange.limit(block);
+  pass(500);
+  pass(block.ttlMs);
+  await new Promise(setImmediate);
+  nowMs -= 3_600_000;
+  expect(start(1).limits.blocks(shop)).toBe(false);
+});
+
 test('a damaged file and a full disk do not keep a limit from working', async () => {
   files.set(1, '{"atUn');
   const { exchange, limits, host } = start(1);

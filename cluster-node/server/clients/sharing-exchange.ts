@@ -41,6 +41,7 @@ export class SharingExchange {
   #sentAtMs = new Map<number, number>();
   #fastestSyncMs = Infinity;
   #measured: { readonly roundTripMs: number; readonly syncMs: number }[] = [];
+  #activeLimits = 0;
   #written = Promise.resolve(true);
 
   constructor(parts: ExchangeParts) {
@@ -74,6 +75,10 @@ export class SharingExchange {
     if (nowMs - this.#reportedAtMs < REPORT_MS) return;
     this.#reportedAtMs = nowMs;
     const { sharing, send } = this.#parts;
+    // An expiry is stored too. Otherwise a restart with a clock that is behind would bring the limit back.
+    const activeLimits = sharing.limits.active().length;
+    if (activeLimits < this.#activeLimits) void this.#onChanged();
+    this.#activeLimits = activeLimits;
     const peers = this.#parts.peers();
     this.#estimate(Math.max(0, ...peers.map(({ roundTripMs }) => roundTripMs ?? 0)));
     const { active, inUse } = sharing.report();
