@@ -32,7 +32,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
       rate === 0
         ? 'All its requests are refused with "too many requests". Its watches and its waits for locks are cancelled.'
         : 'Requests over the rate are refused with "too many requests". Its existing watches stay open.',
-      'It can still renew its leases, so it keeps the locks that it holds.',
+      'It can still renew its leases and keep its locks, unless it must log in again and the limit refuses that.',
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
         .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
