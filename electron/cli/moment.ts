@@ -20,7 +20,7 @@ export const momentOptions = {
     conflicts: ['revision'],
   },
   '--revision <number>': { about: 'restore this revision', parse: wholeNumber(1, Number.MAX_SAFE_INTEGER) },
-  '--cluster <cluster>': 'name or id of the cluster whose moment it is, if that is unclear',
+  '--cluster <cluster>': 'with --at or --revision, the source cluster; otherwise like --into',
 };
 type MomentValues = Values<typeof momentOptions>;
 

@@ -77,7 +77,7 @@ keeps revision and history, and "cluster create" continues without the file.`,
         throw new UsageError('beside --into or --name, --cluster needs --at or --revision');
       const inPlace = isInto ? given.cluster : given.into;
       refuseMixed(inPlace, given);
-      return { target, inPlace, revisionBump: parseBump(given), name: inPlace ?? parseName(given.name ?? '') };
+      return { target, inPlace, revisionBump: parseBump(given, inPlace), name: inPlace ?? parseName(given.name ?? '') };
     },
     async run({ file, ...given }, client, { target, inPlace, revisionBump, name }) {
       const open = async (into: string): Promise<Opened> => {
@@ -185,7 +185,7 @@ function refuseMixed(into: string | undefined, { name, hosts, flags }: Given<typ
     throw new UsageError('give --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
 }
 
-function parseBump({ bumpRevision: text, into }: Values<typeof restoreOptions>): number {
+function parseBump({ bumpRevision: text }: Values<typeof restoreOptions>, into: string | undefined): number {
   const least = into === undefined ? 0 : USUAL_REVISION_BUMP;
   if (/^\d+$/.test(text) && revisionBumpSchema.min(least).safeParse(Number(text)).success) return Number(text);
   throw new UsageError(

@@ -100,3 +100,9 @@ it('lists every command under a job, and has examples that parse', async () => {
   expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(examples)));
   for (const [name, lines] of Object.entries(examples)) for (const line of lines) await parse(`${name} ${line}`);
 });
+
+it('checks a restore with --cluster like one with --into', async () => {
+  // The invalid --bump-revision ends the command before it opens any state.
+  const words = ['cluster', 'restore', 'f', '--cluster', 'c', '--bump-revision', 'x'];
+  await expect(createProgram('', {}).parseAsync(words, { from: 'user' })).rejects.toThrow(/whole number from [1-9]/);
+});
