@@ -4,7 +4,7 @@ import { latest } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { IncidentLog } from './pure/incident-log.ts';
-import { type KeptSymptom, keptSymptomSchema } from './pure/kept-symptom.ts';
+import { type KeptSymptom, storedSymptomSchema, toStored } from './pure/kept-symptom.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
 
 const INCIDENT = 'incident';
@@ -19,7 +19,7 @@ export class KeptIncidents {
 
   constructor(store: FleetStore) {
     this.#store = store;
-    this.#saved = store.listDocuments(INCIDENT, keptSymptomSchema, Number.POSITIVE_INFINITY);
+    this.#saved = store.listDocuments(INCIDENT, storedSymptomSchema, Number.POSITIVE_INFINITY);
     this.#log = new IncidentLog(this.#saved);
     this.#thresholds = store.getDocument(...THRESHOLDS, thresholdsSchema) ?? thresholdsSchema.parse({});
   }
@@ -73,7 +73,7 @@ export class KeptIncidents {
     const before = new Map(this.#saved.map((symptom) => [symptom.incidentId, symptom]));
     for (const symptom of symptoms) {
       const { incidentId } = symptom;
-      if (before.get(incidentId) !== symptom) this.#store.putDocument(INCIDENT, String(incidentId), symptom);
+      if (before.get(incidentId) !== symptom) this.#store.putDocument(INCIDENT, String(incidentId), toStored(symptom));
       before.delete(incidentId);
     }
     for (const incidentId of before.keys()) this.#store.removeDocument(INCIDENT, String(incidentId));

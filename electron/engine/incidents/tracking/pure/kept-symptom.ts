@@ -13,6 +13,15 @@ export const keptSymptomSchema = incidentSchema.omit({ symptoms: true }).extend(
 });
 export type KeptSymptom = z.infer<typeof keptSymptomSchema>;
 
+/** 0.4.0 reports the whole fleet file as corrupt if it meets the kind `growth`, so that kind is stored as a flag. */
+export function toStored(symptom: KeptSymptom): z.input<typeof storedSymptomSchema> {
+  return symptom.kind === 'growth' ? { ...symptom, kind: 'alarm', isGrowth: true } : symptom;
+}
+
+export const storedSymptomSchema = keptSymptomSchema
+  .extend({ isGrowth: z.boolean().optional() })
+  .transform(({ isGrowth, ...symptom }): KeptSymptom => (isGrowth ? { ...symptom, kind: 'growth' } : symptom));
+
 /** The number of its incident. null: it has none yet. */
 export function numberOf({ partOf, condition, incidentId }: KeptSymptom): number | null {
   return partOf ?? (condition === undefined ? incidentId : null);
