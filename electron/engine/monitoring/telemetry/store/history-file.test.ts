@@ -103,6 +103,17 @@ describe('the history file', () => {
     expect(readdirSync(folder).some((name) => name.startsWith('history.db.aside-'))).toBe(true);
   });
 
+  it('keeps a file whose migration has to wait', () => {
+    put(0, { fsyncP99Ms: 1 });
+    file.close();
+    const other = new DatabaseSync(path);
+    other.exec('DROP TABLE hours; PRAGMA user_version = 1; BEGIN IMMEDIATE');
+    expect(() => new HistoryFile({ path, nowUnixMs: T })).toThrow(/locked/);
+    other.close();
+    file = new HistoryFile({ path, nowUnixMs: T });
+    expect(seconds(0, 0)).toEqual([1]);
+  });
+
   it('sets the file of a later version aside, unharmed', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();

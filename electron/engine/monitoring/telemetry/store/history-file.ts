@@ -37,7 +37,7 @@ export class HistoryFile {
   readonly #intervals: readonly OpenInterval[] = ROLLED_UP.map((tier) => ({ tier, begin: null, rollups: new Map() }));
   #pruneFrom = 0;
 
-  /** Throws if not even a new file can be created. */
+  /** Throws if `openHistory` does. */
   constructor({ path, nowUnixMs }: ThreadOptions) {
     this.#path = path;
     const { database, setAside: why } = openHistory(path, nowUnixMs);

@@ -10,6 +10,8 @@ import { makePrivateFile } from '../../../state/computer/private-files.ts';
 const VERSION = 2;
 /** Maximum size of the file: 8 GiB in pages of 4 KiB. Further data is dropped and counted. */
 const MOST_PAGES = 2 * 1024 * 1024;
+/** SQLITE_BUSY, SQLITE_FULL and SQLITE_IOERR_SHMSIZE: the file is intact, but it is locked or its disk is full. */
+const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set([5, 13, 4874]);
 
 const schema = `
   CREATE TABLE layout (kind TEXT PRIMARY KEY, fields TEXT NOT NULL);
@@ -30,11 +32,12 @@ export interface OpenedHistory {
   readonly setAside: string | null;
 }
 
-/** Throws if not even a new file can be created. */
+/** Throws if the file is locked, the disk is full, or not even a new file can be created. */
 export function openHistory(path: string, nowUnixMs: number): OpenedHistory {
   try {
     return { database: openFile(path), setAside: null };
   } catch (error) {
+    if (TRANSIENT_ERRORS.has((error as { errcode?: unknown }).errcode)) throw error;
     const why = error instanceof Error ? error.message : String(error);
     const aside = setAside(path, nowUnixMs);
     return {
