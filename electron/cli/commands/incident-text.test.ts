@@ -13,3 +13,12 @@ test('the summary of several causes fits a screen of 80 by 24, and only the deta
   expect(summary).not.toContain('Ruled out');
   expect(JSON.stringify(detailsOf(explain(facts)))).toContain('Ruled out');
 });
+
+test('the summary says so if it has no room for what is not known', () => {
+  calmDown();
+  end(3, 'killed');
+  const lastLine = (count: number) =>
+    summaryOf({ ...explain(facts), notKnown: Array.from({ length: count }, (_, at) => `db${at} is off.`) }).at(-1);
+  expect(lastLine(30)).toContain('not known');
+  expect(lastLine(0)).not.toContain('not known');
+});

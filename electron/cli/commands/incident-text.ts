@@ -7,6 +7,7 @@ import { indented, type Lines, paragraphs } from '../lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
+const MORE_UNKNOWN = 'Some things are not known. For those, and all evidence and findings: --details';
 
 /** The title, the main cause and its next step are always shown. The rest is added while it fits. */
 export function summaryOf(explanation: Explanation): string[] {
@@ -25,7 +26,7 @@ export function summaryOf(explanation: Explanation): string[] {
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
-    MORE,
+    notKnown.every((text) => shown['Not known'].includes(text)) ? MORE : MORE_UNKNOWN,
   ];
   const add = (title: keyof typeof shown, more: readonly string[]) => {
     const before = shown[title];

@@ -1,15 +1,18 @@
 /** The links from a cluster's status to its incidents. */
+import { useQuery } from '@tanstack/react-query';
 import { Siren } from 'lucide-react';
 import { concerns } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { addressOf, incidents } from '../../../live/incidents/incidents.ts';
 import { formatRoute } from '../../../route/route.ts';
+import { calls } from '../../../state/calls.ts';
 import { useAtNow } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
 import { Ago } from '../../../ui/figures.tsx';
 
 /** Incidents of these kinds may last while the cluster is healthy. */
 const BESIDE_HEALTH: ReadonlySet<string> = new Set(['backup', 'host', 'alarm', 'slowCommits', 'growth']);
+const REFRESH_MS = 5000;
 
 /** The cluster's open incident, or else its newest one. Those of the cluster come before those of its hosts. */
 function useIncident({ clusterId, nodes }: ClusterView) {
@@ -37,9 +40,24 @@ export function OpenIncident({ cluster }: { cluster: ClusterView }) {
   );
 }
 
+function NoIncident({ clusterId }: { clusterId: string }) {
+  const { data = [] } = useQuery(calls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
+  if (!data.some((period) => period.clusterId === clusterId))
+    return <p className="text-faint">No incident is known.</p>;
+  return (
+    <p className="truncate text-faint">
+      No incident is known, but{' '}
+      <a href={formatRoute({ screen: 'incidents', clusterId })} className="text-accent underline">
+        some periods have not been searched
+      </a>
+      .
+    </p>
+  );
+}
+
 export function LastIncident({ cluster }: { cluster: ClusterView }) {
   const { incident, href } = useIncident(cluster);
-  if (incident === undefined) return <p className="text-faint">No incident is known.</p>;
+  if (incident === undefined) return <NoIncident clusterId={cluster.clusterId} />;
   const { title, endedAtUnixMs, kind } = incident;
   // An incident closes some seconds after its trouble.
   if (endedAtUnixMs === null && cluster.health.level === 'ok' && !BESIDE_HEALTH.has(kind))

@@ -152,7 +152,7 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Repo
     {
       label: 'Failed requests',
       value: count(failed),
-      note: `of ${count(failed + answered)} that reached a node`,
+      note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node`,
     },
     ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),
   ];

@@ -52,6 +52,7 @@ test('coarse samples rule out only what their peaks would show, and give approxi
     one.samples = one.samples.flatMap((sample, second) => (second % 10 === 0 ? { ...sample, spanMs: 10_000 } : []));
   expect(ruledOut().filter((cause) => /^(paused|cpuStarved|linkSlow)$/.test(cause))).toEqual(['paused']);
   expect(explain(facts).report?.figures[0]?.value).toBe('about 10 s');
+  expect(explain(facts).report?.figures[1]?.note).toMatch(/^of about \d/);
 });
 
 test('stalls in a full control group are blamed on memory', () => {
