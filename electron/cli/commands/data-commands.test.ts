@@ -72,6 +72,11 @@ function valueNow(): string {
   return Buffer.from(keys.versions.value(keys.latest(Buffer.from('limits')))).toString();
 }
 
+it('says that a search for deleted keys ends at the last compaction', async () => {
+  expect(await failureOf('kv find --deleted')).toBeNull();
+  expect(print).toHaveBeenCalledWith('No matching key was deleted since the last compaction.');
+});
+
 it('advises no command that undoes a restore whose answer was lost with the console', async () => {
   beforeAnswer = (call) => {
     if (call !== 'restore') return;

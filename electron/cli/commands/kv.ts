@@ -5,7 +5,7 @@ import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
+import { again, commandLine } from '../again.ts';
 import { command, group } from '../command.ts';
 import { agree, refuseOtherName } from '../consent.ts';
 import { CommandFailure, failureIn, note, printResult, UsageError } from '../context.ts';
@@ -91,7 +91,7 @@ export const keyCommands = [
       ...readOptions,
       '--prefix <prefix>': 'only keys that start with this',
       '--values': 'also search the values',
-      '--deleted': 'search the deleted keys that can still be restored',
+      '--deleted': 'search the keys deleted since the last compaction',
       '--count <n>': { about: 'stop after this many', parse: wholeNumber(1, 10_000), default: 1000 },
     },
     prepare({ text, prefix = '', values: inValues = false, deleted = false }) {
@@ -112,7 +112,11 @@ export const keyCommands = [
         note(`The list stops after ${counted(found.length, 'key')}. Use --prefix, or a higher --count.`);
       const when = `${search.deleted ? 'deleted' : 'written'} at revision`;
       const lines = () => table(found, { key: (one) => one.key, [when]: (one) => one.modRevision });
-      printResult(given, { node, revision, found, hasMore: next !== null }, () => lines() ?? 'No key was found.');
+      const none = search.deleted ? 'No matching key was deleted since the last compaction.' : 'No key was found.';
+      printResult(given, { node, revision, found, hasMore: next !== null }, () => lines() ?? none);
+      if (!search.deleted) return;
+      const { name } = await storedCluster(client, given.cluster);
+      note(`For deletions before a compaction: ${commandLine(['kv', 'changes', '--deletions', '--cluster', name])}`);
     },
   }),
   command('kv sizes [prefix]', {

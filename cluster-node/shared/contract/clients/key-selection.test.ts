@@ -18,6 +18,6 @@ it.each([
   expect([...matching, ...others].filter(keySelector({ prefix: '', match: [pattern] }))).toEqual(matching);
 });
 
-it.each(['', 'a[', '[]', '[!]', '[z-a]', '[ä]'])('refuses the pattern "%s"', (pattern) => {
+it.each(['', 'a[', '[]', '[!]', '[z-a]', '[ä]', '[[:digit:]]'])('refuses the pattern "%s"', (pattern) => {
   expect(patternProblem(pattern)).not.toBeNull();
 });

@@ -36,6 +36,7 @@ export function patternProblem(pattern: string): string | null {
   for (const token of pattern.match(TOKEN) ?? []) {
     if (token === '[' || /^\[[!^]\]$/.test(token)) return 'close each set as in [a-z], and write a literal [ as [[]';
     if (token.length === 1) continue;
+    if (/\[:[a-z]+:\]$/.test(token)) return 'named classes are not supported; write a range such as [0-9]';
     if (/[^ -~]|\\x/.test(token)) return 'a set in brackets can contain only printable ASCII characters';
     if (rangesIn(token).some(({ first, last }) => first > last)) return `${token} contains a descending range`;
   }
