@@ -211,7 +211,7 @@ const backupEntries = z.strictObject({
       'give https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
     )
     .optional()
-    .describe('A URL of S3, or a folder on every host. "off": on the hosts only.'),
+    .describe('A URL of S3, or a directory shared by all hosts. "off": on the hosts only.'),
   's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The id of the access key.'),
   's3-secret-file': z.string().min(1).max(4096).optional().describe('A file with its secret key. Default: as it is.'),
   's3-session-token-file': z

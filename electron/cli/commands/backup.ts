@@ -50,7 +50,7 @@ const configureOptions = {
   '--keep <ages>': `keep one for each of so many ${KEEP_FORMS} (default: ${showKeep()})`,
   '--encrypt-to <key>': repeated('a public key of age, or off'),
   '--to <store>':
-    'https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, a folder on every host, or off',
+    'https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, a directory shared by all hosts, or off',
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',

@@ -180,7 +180,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       <TextField
         label="Store"
         placeholder="none: on the hosts only"
-        hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a folder that exists on every host, such as an NFS mount."
+        hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a directory on a network share that every host mounts, such as NFS."
         problem={store?.error?.issues[0]?.message}
         value={place}
         onChange={(event) => setPlace(event.target.value)}
