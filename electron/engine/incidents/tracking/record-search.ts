@@ -107,13 +107,27 @@ export class RecordSearch {
   #gapsIn(search: Search, surveys: readonly NodeSurvey[]): SearchGap[] {
     const gapsOf = (periods: readonly Period[], why: Pick<SearchGap, 'reason' | 'text' | 'nodeId'>) =>
       periods.map((period) => ({ ...period, ...why, notedAtUnixMs: this.#parts.clock() }));
+    const unrecorded = unrecordedIn(search, this.#options.cluster.quorum.size);
     return [
-      ...surveys.flatMap(({ nodeId, name }) => {
+      ...surveys.flatMap((survey) => {
+        const { nodeId, name } = survey;
         const problem = this.#problems.get(nodeId);
-        const text = `The flight record of ${name} could not be read. ${problem}`;
-        return problem === undefined ? [] : gapsOf([search.period], { reason: 'unreadable', nodeId, text });
+        if (problem !== undefined) {
+          const text = `The flight record of ${name} could not be read. ${problem}`;
+          return gapsOf([search.period], { reason: 'unreadable', nodeId, text });
+        }
+        // Only a node's own record shows its short crashes.
+        const beforeJoining = this.#parts.store.getMember(nodeId)?.joined
+          ? [{ fromUnixMs: 0, toUnixMs: survey.recorded[0]?.fromUnixMs ?? Infinity }]
+          : [];
+        const recorded = [...survey.recorded, ...unrecorded, ...beforeJoining];
+        return gapsOf(unrecordedIn({ ...search, surveys: [{ ...survey, recorded }] }, 1), {
+          reason: 'noRecord',
+          nodeId,
+          text: `${name} has no flight record of this period.`,
+        });
       }),
-      ...gapsOf(unrecordedIn(search, this.#options.cluster.quorum.size), {
+      ...gapsOf(unrecorded, {
         reason: 'noRecord',
         text: 'Too few nodes have a flight record of this period.',
       }),

@@ -8,7 +8,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 const SEARCHED = 'incidentsSearched';
 
 const gapSchema = unsearchedSchema.omit({ clusterId: true }).extend({
-  /** With the reason `unreadable`: the period is searched again when this node's host answers. */
+  /** If one node's record is lacking. An `unreadable` period is searched again when that node's host answers. */
   nodeId: z.string().optional(),
   notedAtUnixMs: z.number(),
 });

@@ -53,8 +53,8 @@ export class GapFiller {
     });
   }
 
-  /** Resolves when the gaps within the period are filled as far as the hosts answer, newest first. Never rejects. */
-  async fill(clusterId: string, period: Period = ALL_TIME): Promise<void> {
+  /** Fills the gaps within the period, newest first. Returns the ids of the nodes that could not be read. Never rejects. */
+  async fill(clusterId: string, period: Period = ALL_TIME): Promise<string[]> {
     const problems = new Map<string, string>();
     const wholeHours = {
       fromUnixMs: Math.floor(period.fromUnixMs / HOUR_MS) * HOUR_MS,
@@ -62,6 +62,7 @@ export class GapFiller {
     };
     let hasMore = await this.#inTurn(clusterId, () => this.#fillTimeline(clusterId, problems));
     while (hasMore) hasMore = await this.#inTurn(clusterId, () => this.#fillNewest(clusterId, wholeHours, problems));
+    return [...problems.keys()];
   }
 
   /** Resolves with whether to continue. */

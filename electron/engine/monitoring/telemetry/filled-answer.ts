@@ -6,7 +6,7 @@ import type { HostContext } from '../../hosts/registry/context.ts';
 import { answerHistory, type HistoryParts } from './history-answers.ts';
 
 export interface FillingParts extends HistoryParts, Pick<HostContext, 'agents'> {
-  readonly gaps: { fill(clusterId: string, period: Period): Promise<void> };
+  readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]> };
 }
 
 export async function filledAnswer(parts: FillingParts, question: HistoryQuestion): Promise<HistoryBatch> {
@@ -16,9 +16,13 @@ export async function filledAnswer(parts: FillingParts, question: HistoryQuestio
     .listClusters()
     .flatMap(({ clusterId }) => store.listMembers(clusterId))
     .filter(({ clusterId, nodeId, hostId }) => [clusterId, nodeId, hostId].some(isAsked));
-  for (const clusterId of new Set(members.map((one) => one.clusterId))) await gaps.fill(clusterId, question);
+  const failed: string[] = [];
+  for (const clusterId of new Set(members.map((one) => one.clusterId)))
+    failed.push(...(await gaps.fill(clusterId, question)));
   const batch = await answerHistory(parts, question);
-  const unread = members.filter(({ hostId }) => agents.stateOf(hostId)?.kind !== 'ready').map(({ name }) => name);
+  const unread = members
+    .filter(({ nodeId, hostId }) => failed.includes(nodeId) || agents.stateOf(hostId)?.kind !== 'ready')
+    .map(({ name }) => name);
   if (unread.length === 0 || batch.notice !== null) return batch;
   return { ...batch, notice: `There may be gaps, because the flight record of ${listed(unread)} cannot be read now.` };
 }

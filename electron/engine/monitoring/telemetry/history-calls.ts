@@ -23,7 +23,10 @@ export function historyHandlers(parts: HistoryCallParts) {
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
     marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),
-    export: os.export.handler(({ input }) => exportHistory(parts, input)),
+    export: os.export.handler(async ({ input }) => {
+      for (const { clusterId } of parts.store.listClusters()) await parts.gaps.fill(clusterId, input);
+      return exportHistory(parts, input);
+    }),
     status: os.status.handler(() => historyStatus(parts, historyPath)),
     setPrometheus: os.setPrometheus.handler(({ input }) => setPrometheus(parts, input.url)),
   });

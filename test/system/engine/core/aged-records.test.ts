@@ -93,6 +93,18 @@ describe('the search', { timeout: 60_000 }, () => {
     ]);
   });
 
+  it('names a single node whose record is gone, unless it joined later', async () => {
+    const life = { createdAtUnixMs: nowUnixMs - HOUR_MS, nowUnixMs, incidents: [], fillsTiers: false };
+    const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'aged-')));
+    for (const slot of [1, 2]) await new AgedNode(dataDirs[slot - 1]!, slot, life).runUntil(nowUnixMs);
+    const [founded, grown] = [searchingConsole(dataDirs, life), searchingConsole(dataDirs, life)];
+    await founded.search();
+    expect(founded.gaps()).toMatchObject([{ reason: 'noRecord', text: 'node-3 has no flight record of this period.' }]);
+    Object.assign(grown.parts.store.getMember('n-00000003')!, { joined: { contacts: [] } });
+    await grown.search();
+    expect(grown.gaps()).toEqual([]);
+  });
+
   it('names the hosts that do not answer, and searches again when they return', async () => {
     const console = (await recorded(5 * HOUR_MS, [outage]))();
     console.hosts.lost = new Set(['h-00000001', 'h-00000002', 'h-00000003']);

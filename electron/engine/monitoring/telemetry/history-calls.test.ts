@@ -1,0 +1,30 @@
+import { createRouterClient } from '@orpc/server';
+import { expect, it, vi } from 'vitest';
+import { History } from './history.ts';
+import { type HistoryCallParts, historyHandlers } from './history-calls.ts';
+
+const member = { clusterId: 'c-00000001', nodeId: 'n-00000001', hostId: 'h-00000001', name: 'node-1' };
+const period = { fromUnixMs: 1_000_000, toUnixMs: 1_060_000 };
+
+function clientWith(fill: HistoryCallParts['gaps']['fill']) {
+  const parts = {
+    history: new History(),
+    clock: () => period.toUnixMs,
+    store: { listClusters: () => [member], listMembers: () => [member] },
+    agents: { stateOf: () => ({ kind: 'ready' }) },
+    gaps: { fill },
+  };
+  return createRouterClient(historyHandlers(parts as unknown as HistoryCallParts));
+}
+
+it('names a record that cannot be read although its host answers', async () => {
+  const question = { keys: [`${member.nodeId}/keys`], ...period, fillsGaps: true };
+  expect((await clientWith(async () => [member.nodeId]).query(question)).notice).toContain('node-1 cannot be read');
+  expect((await clientWith(async () => []).query(question)).notice).toBeNull();
+});
+
+it('fills the period from the flight records before it is exported', async () => {
+  const fill = vi.fn(async () => []);
+  await clientWith(fill).export(period);
+  expect(fill).toHaveBeenCalledWith(member.clusterId, period);
+});
