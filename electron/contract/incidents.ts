@@ -64,7 +64,7 @@ export const unsearchedSchema = z.object({
   fromUnixMs: momentSchema,
   toUnixMs: momentSchema,
   /** `pending` and `unreadable` periods are searched later. `summarized`: only samples of minutes or hours are left. */
-  reason: z.enum(['pending', 'unreadable', 'noRecord', 'summarized']),
+  reason: z.enum(['pending', 'unreadable', 'noRecord', 'removed', 'summarized']),
   text: z.string(),
 });
 export type Unsearched = z.infer<typeof unsearchedSchema>;

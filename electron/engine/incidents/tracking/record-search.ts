@@ -41,6 +41,8 @@ export class RecordSearch {
   readonly #progress: SearchProgress;
   /** Why a node's record could not be read, by node id. */
   readonly #problems = new Map<string, string>();
+  /** The last time at which the records name a member that has since been removed. */
+  #formerMemberUnixMs = 0;
   #newestTrend: ClusterTrend | null = null;
 
   constructor(parts: IncidentParts, options: SearchOptions) {
@@ -98,6 +100,7 @@ export class RecordSearch {
       signal.throwIfAborted();
       if (!continues && (fromUnixMs > whole.fromUnixMs || trend.usualMs === null))
         trend = new ClusterTrend(usualBefore(facts) ?? trend.usualMs);
+      this.#formerMemberUnixMs = Math.max(this.#formerMemberUnixMs, lastSignOfFormerMember(facts));
       replay({ facts, cluster, trend, thresholds, log });
     }
     this.#newestTrend ??= trend;
@@ -131,12 +134,25 @@ export class RecordSearch {
         reason: 'noRecord',
         text: 'Too few nodes have a flight record of this period.',
       }),
+      ...gapsOf([{ fromUnixMs: 0, toUnixMs: this.#formerMemberUnixMs }], {
+        reason: 'removed',
+        text: 'A node was removed before its flight record was searched. Its short crashes may be missing.',
+      }),
       ...gapsOf(union(surveys.flatMap(({ summarized }) => summarized)), {
         reason: 'summarized',
         text: 'A node noticed something unusual, but has only coarse samples left. Short incidents may be missing.',
       }),
     ];
   }
+}
+
+/** 0: the records name only present members. */
+function lastSignOfFormerMember({ nodes }: Facts): number {
+  const isFormer = (peer: { memberSlot: number }) => !nodes.some(({ memberSlot }) => memberSlot === peer.memberSlot);
+  return Math.max(
+    0,
+    ...nodes.map(({ samples }) => samples.findLast(({ peers }) => peers.some(isFormer))?.atUnixMs ?? 0),
+  );
 }
 
 /** The usual latency of the slowest node in the minutes before the period. null: there were too few writes. */

@@ -27,7 +27,7 @@ const REPORTED_MS = 30 * 24 * 3_600_000;
 /** If there are more gaps with the same reason, the closest are joined. */
 const MAX_SIMILAR_GAPS = 5;
 
-export const isFinal = ({ reason }: SearchGap) => reason === 'noRecord' || reason === 'summarized';
+export const isFinal = ({ reason }: SearchGap) => reason !== 'pending' && reason !== 'unreadable';
 
 export class SearchProgress {
   readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument'>;

@@ -93,7 +93,7 @@ describe('the search', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('names a single node whose record is gone, unless it joined later', async () => {
+  it('names a single node that is removed or lacks its record, unless it joined later', async () => {
     const life = { createdAtUnixMs: nowUnixMs - HOUR_MS, nowUnixMs, incidents: [], fillsTiers: false };
     const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'aged-')));
     for (const slot of [1, 2]) await new AgedNode(dataDirs[slot - 1]!, slot, life).runUntil(nowUnixMs);
@@ -103,6 +103,9 @@ describe('the search', { timeout: 60_000 }, () => {
     Object.assign(grown.parts.store.getMember('n-00000003')!, { joined: { contacts: [] } });
     await grown.search();
     expect(grown.gaps()).toEqual([]);
+    const shrunk = searchingConsole(dataDirs.slice(0, 2), life);
+    await shrunk.search();
+    expect(shrunk.gaps()).toMatchObject([{ reason: 'removed', fromUnixMs: life.createdAtUnixMs }]);
   });
 
   it('names the hosts that do not answer, and searches again when they return', async () => {

@@ -52,7 +52,11 @@ export function recordedEvidence(
     };
   });
   // The leader knows who was a member then. Those that have left since have no record here.
-  const slots = (leader ? [leader.node, ...told] : nodes).map(({ memberSlot }) => memberSlot);
+  // If the leader is one of them, its followers know.
+  const hasLeft = (slot: number | null) => Boolean(slot) && !nodes.some(({ memberSlot }) => memberSlot === slot);
+  const witness =
+    leader ?? moments.find(({ sample }) => sample && reachesQuorum(sample) && hasLeft(sample.believedLeader));
+  const slots = (witness?.sample ? [witness.node, ...witness.sample.peers] : nodes).map(({ memberSlot }) => memberSlot);
   for (const memberSlot of slots)
     if (!nodes.some((node) => node.memberSlot === memberSlot))
       nodes.push({

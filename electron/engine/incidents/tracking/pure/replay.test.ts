@@ -73,6 +73,16 @@ describe('recordings', () => {
     expect(found(...apart)).toEqual(['orders has no quorum 41-60']);
   });
 
+  it('show nothing of the time under a leader that has since been replaced', () => {
+    expect(
+      found(
+        recording(2),
+        recording(3),
+        recording(4, () => null),
+      ),
+    ).toEqual([]);
+  });
+
   it('show nothing of a node in maintenance', () => {
     const beside = (inMaintenance: number) =>
       found(recording(1, meanwhile({ inMaintenance })), recording(2), recording(3, meanwhile({ believedLeader: 0 })));
