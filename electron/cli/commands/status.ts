@@ -198,7 +198,7 @@ function backupLines({ name, backups }: ClusterView): string[] {
 function lossLines(cluster: ClusterView): string[] {
   const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
   if (loss === undefined) return [];
-  const line = `a loss of all hosts would cost ${describeLoss(loss, Date.now())}${isLogSent && loss.kind === 'since' ? '; the log follows the backups' : ''}`;
+  const line = `a loss of all hosts would cost ${describeLoss(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; the log follows the backups' : ''}`;
   if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
   if (!couldSendLog(cluster)) return [line];
   return [

@@ -68,6 +68,14 @@ export function noSuchMoment(wanted: Wanted, { kind, before, after }: NoRoute, f
   });
 }
 
+/** A rehearsal has no choice of revision, and the operator needs a new recovery point rather than a restore. */
+export function withRehearsalAdvice(error: unknown): unknown {
+  if (!(error instanceof FailureError) || !error.failure.remedies?.some(({ kind }) => kind === 'restoreRevision'))
+    return error;
+  const nextStep = 'Test the backups, which takes a new one, or put intact files back. Then rehearse again.';
+  return new FailureError({ ...error.failure, nextStep, remedies: [] });
+}
+
 export function notRecorded({ clusterName, target }: Wanted, revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchMoment',

@@ -14,6 +14,7 @@ import { findStored, ownerOf } from './find-store.ts';
 import { recordFailure, recordRehearsal } from './last-rehearsals.ts';
 import { type ClusterFacts, verdictOf } from './pure/verdict.ts';
 import { type Reached, reach } from './reach.ts';
+import { withRehearsalAdvice } from './refusals.ts';
 
 const target = { kind: 'latest' } as const;
 
@@ -28,7 +29,7 @@ export async function rehearse(parts: ScheduledParts, request: RehearsalRequest,
     const { kind, message } = failureOf(error);
     const wasNotTried = work.signal.aborted || (kind === 'identityNeeded' && work.identity === '');
     if (owner && !wasNotTried) recordFailure(parts, owner, message);
-    throw error;
+    throw withRehearsalAdvice(error);
   } finally {
     await rm(work.folder, { recursive: true, force: true });
   }
