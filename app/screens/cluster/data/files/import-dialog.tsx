@@ -4,7 +4,6 @@ import type { Imported } from '../../../../../electron/contract/key-file.ts';
 import { KeyFileError, validateKeyFile } from '../../../../../electron/contract/key-file-reader.ts';
 import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/contract/key-transfer.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
@@ -14,6 +13,7 @@ import { TextField } from '../../../../ui/field.tsx';
 import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
 import { readAgain } from '../read-again.ts';
+import { sourceOfChosenFile } from './chosen-file.ts';
 
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
   /** `round` counts the choices of a file. */
@@ -107,6 +107,8 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
         label="File"
         hint={file?.name}
         accept=".json,application/json"
+        // Otherwise, choosing the same file again after correcting it fires no event.
+        onClick={(event) => (event.currentTarget.value = '')}
         onChange={(event) => setFile({ file: event.target.files?.[0], round: round + 1 })}
       />
     </ChangeDialog>
@@ -121,7 +123,7 @@ async function planOf(
     return await previewImport((batch) => calls.kv.previewImport.call(batch, options), {
       clusterId,
       withLeased,
-      file: await validateKeyFile(sourceOfBlob(file)),
+      file: await validateKeyFile(sourceOfChosenFile(file)),
     });
   } catch (error) {
     throw withFailure(error);

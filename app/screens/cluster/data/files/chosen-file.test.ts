@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { validateKeyFile } from '../../../../../electron/contract/key-file-reader.ts';
+import { sourceOfChosenFile } from './chosen-file.ts';
+
+it('asks for the file again when the browser refuses to read it', async () => {
+  const file = new Blob(['{}']);
+  file.slice = () => file;
+  file.arrayBuffer = () => Promise.reject(new DOMException('permission problems', 'NotReadableError'));
+  await expect(validateKeyFile(sourceOfChosenFile(file))).rejects.toMatchObject({ nextStep: 'Choose the file again.' });
+});
