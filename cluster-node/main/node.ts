@@ -1,9 +1,7 @@
 /**
- * A running node: the pure core (paxos/) between a disk (storage/), the other nodes (peer/), the replicated machine
- * (machine/) and clients (api/). Everything happens on one thread: every event becomes an input of the core, the core
- * answers with effects, and server/loop/core-loop.ts carries them out. This file connects the parts, opens them in
- * order and closes them in order: the log is read and executed before the node speaks to anyone, and synced after it
- * has fallen silent.
+ * A running node. Everything happens on one thread: every event becomes an input of the core (paxos/), which answers with
+ * effects that server/loop/core-loop.ts carries out. This file connects the parts, and opens and closes them in order: the
+ * log is read and applied before the node talks to anyone, and synced after its last message.
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

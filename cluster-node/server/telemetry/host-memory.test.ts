@@ -39,5 +39,5 @@ test('finds the limit of a version 1 container, which sees its own group as the 
 });
 
 test('assumes the whole machine when nothing can be read', () => {
-  expect(readHostMemory(() => '')).toEqual({ machineBytes: totalmem(), takenBytes: 0 });
+  expect(readHostMemory(() => '')).toEqual({ machineBytes: totalmem(), takenBytes: 0, cgroupRatio: 0 });
 });

@@ -10,6 +10,7 @@ import type { ActiveFault, FaultLease } from '../../../../cluster-node/shared/co
 import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { isolate } from '../../../contract/partitions.ts';
+import { KEPT_DAYS } from '../../../contract/period.ts';
 import type { AgentChannel } from '../../hosts/agents/agent-link.ts';
 import { Agents, agentTarget } from '../../hosts/agents/agents.ts';
 import { LineReader } from '../../hosts/agents/line-reader.ts';
@@ -275,7 +276,7 @@ describe('faults', () => {
     const period = { clusterId, fromUnixMs: 0, toUnixMs: now };
     expect(ledger.recorded(period)).toHaveLength(61);
     expect(ledger.recorded({ ...period, fromUnixMs: view.healsAtUnixMs })).toMatchObject([{ faultId }]);
-    now += 14 * 86_400_000;
+    now += KEPT_DAYS * 86_400_000;
     expect(next().recorded(period)).toEqual([]);
   });
 
