@@ -3,7 +3,8 @@ import * as z from 'zod';
 
 export const DRILL_PREFIX = 'synod-drill/';
 export const VERIFY_PREFIX = 'synod/verify/';
-/** What both prefixes start with. */
+export const TRIAL_PREFIX = 'synod-trial/';
+/** What these prefixes start with. */
 export const TEST_KEY_START = 'synod';
 export const MAX_PATTERNS = 100;
 
@@ -17,7 +18,8 @@ export const keySelectionSchema = z.object({
 export type KeySelection = z.infer<typeof keySelectionSchema>;
 
 /** Whether Synod writes this key to test a cluster. */
-export const isTestKey = (key: string): boolean => key.startsWith(DRILL_PREFIX) || key.startsWith(VERIFY_PREFIX);
+export const isTestKey = (key: string): boolean =>
+  key.startsWith(DRILL_PREFIX) || key.startsWith(VERIFY_PREFIX) || key.startsWith(TRIAL_PREFIX);
 
 export function keySelector({ prefix, match = [], hidesTestKeys = false }: KeySelection): (key: string) => boolean {
   const globs = match.map(globMatcher);

@@ -1,5 +1,6 @@
 /** A light load for a trial cluster, so that its screens have something to show: about 20 writes and 20 reads a second. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TRIAL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClientWays } from '../../hosts/registry/client-ways.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -45,7 +46,7 @@ async function work(
     const etcd = new EtcdClient(way, TIMEOUTS);
     try {
       while (isWanted()) {
-        const key = `trial/client-${client + 1}/key-${(count++ % KEYS_PER_CLIENT) + 1}`;
+        const key = `${TRIAL_PREFIX}client-${client + 1}/key-${(count++ % KEYS_PER_CLIENT) + 1}`;
         await etcd.put(key, JSON.stringify({ count }));
         await etcd.get(key);
         await sleep(PAUSE_MS);
