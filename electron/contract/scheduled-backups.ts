@@ -36,7 +36,10 @@ const lossSchema = z.discriminatedUnion('kind', [
     /** Why no node can do that. */
     unverified: z.enum(['singleNode', 'earlierRelease']).optional(),
   }),
-  z.object({ kind: z.literal('unknown'), cause: z.enum(['notVerifiedYet', 'verificationFailed']).optional() }),
+  z.object({
+    kind: z.literal('unknown'),
+    cause: z.enum(['notVerifiedYet', 'verificationFailed', 'rehearsalFailed']).optional(),
+  }),
 ]);
 export type Loss = z.infer<typeof lossSchema>;
 
@@ -170,6 +173,7 @@ const WHY_UNKNOWN = {
   notReported: 'no node reports how much is archived',
   notVerifiedYet: 'the backup destination has not been verified yet',
   verificationFailed: 'the backup destination has failed its verification',
+  rehearsalFailed: 'a restore rehearsal found damaged or missing files, and no newer backup is verified',
 };
 
 const WHY_UNVERIFIED = {

@@ -5,6 +5,7 @@
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
+import { damageFoundAt } from './changes/restore/moment/last-rehearsals.ts';
 import { agentTarget } from './hosts/agents/agents.ts';
 import { isPlannedKind } from './incidents/tracking/pure/planned.ts';
 import type { HostHealths } from './monitoring/health/host-health.ts';
@@ -242,6 +243,7 @@ export class LiveFleet {
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
       runningChange: [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId)?.title,
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
+      backupDamageFoundAtUnixMs: cluster.duties?.backups?.store && damageFoundAt(this.#options, cluster.clusterId),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),

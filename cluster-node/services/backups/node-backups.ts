@@ -93,6 +93,7 @@ export class NodeBackups {
     const { loaded, logger, standing } = parts;
     this.#parts = parts;
     this.#own = new FolderStore(join(loaded.dataDir, BACKUP_FOLDER));
+    const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
     const port: KeeperPort = {
       self: loaded.self,
       nowUnixMs: () => Date.now(),
@@ -113,11 +114,14 @@ export class NodeBackups {
         await removeBackup(this.#own, name);
         if (why === 'room') logger.warn({ backup: name }, 'deleted a backup early, because the disk is short of space');
       },
-      onFailure: (text) => this.#closed.signal.aborted || logger.warn(text),
+      onFailure: (text) => {
+        warn(text);
+        this.#verification.verifier?.onWriteFailed();
+      },
     };
     this.#keeper = new BackupKeeper(port, parts.everyMs);
     this.#shipper = parts.log && this.#shipperOn(parts.log, (text) => port.onFailure(text));
-    this.#verification = this.#verificationOn((text) => port.onFailure(text));
+    this.#verification = this.#verificationOn(warn);
     parts.duties.follow((file) => {
       const hasChanged = this.#verification.follow(file?.duties.backups);
       // The first duties of a node that has just started are no change.

@@ -161,3 +161,13 @@ it('reports outdated files only if a new backup has not helped', async () => {
   site.flaw = { ...site.flaw, backupAtUnixMs: START + 1 };
   expect((await site.pass(60)).trouble).toContain('cannot verify');
 });
+
+it.for([
+  [null, 1],
+  [{ kind: 'unreadable', reason: 'there is no such directory' }, null],
+] as const)('checks again as soon as an upload fails, and finds %j', async ([flaw, verifiedSlot]) => {
+  const site = await new Site(shared()).write(2);
+  site.flaw = flaw;
+  site.verifiers.get(2)?.onWriteFailed();
+  expect((await site.pass(5)).verifiedSlot).toBe(verifiedSlot);
+});

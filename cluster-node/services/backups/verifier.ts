@@ -76,6 +76,11 @@ export class RecoveryVerifier {
     this.#peers.tell(this.#state());
   }
 
+  /** The destination may be gone, so the last reading counts only once a node has repeated it. */
+  onWriteFailed(): void {
+    if (this.#facts.reading !== null) this.#learn({ doubtedVersion: this.#nextVersion() });
+  }
+
   /** Call this every second, also while the last call is running. Never rejects. */
   async tick(): Promise<void> {
     this.#peers.tell(this.#state());

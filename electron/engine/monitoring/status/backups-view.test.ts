@@ -80,7 +80,10 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   );
   expect(costOf(statusOf(hourly, logged(1, 1300)))).toMatch(/^an unverified amount .*0\.5\.0/);
 
-  const chain = { end: { revision: 1300, untilUnixMs: HOUR_MS - 20_000 } };
+  const chain = {
+    backup: 'c.c-aaaaaaaa.19700101T000010.000Z.backup',
+    end: { revision: 1300, untilUnixMs: HOUR_MS - 20_000 },
+  };
   const reading = { chain, by: 'node-2', isSecondHost: true, atUnixMs: HOUR_MS - 12_000, version: 5 };
   const checked = (found = {}) => ({
     ...logged(1, 1300),
@@ -95,6 +98,12 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
     'has failed',
   );
   expect(costOf(statusOf(hourly, checked(), checked({ ownDiskOf: 1 })))).toContain('own disk');
+  const damagedAt = (backupDamageFoundAtUnixMs: number) => ({
+    ...statusOf(hourly, checked(), checked()),
+    backupDamageFoundAtUnixMs,
+  });
+  expect(costOf(damagedAt(11_000))).toContain('rehearsal found damaged');
+  expect(costOf(damagedAt(9000))).toContain('verified by node-2');
   const newKeys = { ...hourly, duties: { ...hourly.duties, revision: 2 } };
   expect(costOf(statusOf(newKeys, checked(), checked()))).toContain('not been verified yet');
 });

@@ -4,6 +4,7 @@ import {
   backupTroubleIn,
   handlingOf,
   locationOf,
+  readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { bestReading } from '../../../../cluster-node/shared/contract/services/verification.ts';
@@ -72,6 +73,10 @@ function lossOf(status: ClusterStatus): Loss {
   const reading = bestReading(verifications);
   if (reading !== null && (reading.isSecondHost || members.length === 1)) {
     const { chain, by, atUnixMs, isSecondHost } = reading;
+    // The nodes read each file only once. Damage that a rehearsal finds later counts until a new backup begins a new chain.
+    const damagedAt = status.backupDamageFoundAtUnixMs;
+    if (damagedAt !== undefined && damagedAt > (readBackupName(chain.backup)?.createdAtUnixMs ?? 0))
+      return { kind: 'unknown', cause: 'rehearsalFailed' };
     const loss = lossSince(status, chain.end.untilUnixMs, chain.end.revision);
     return isSecondHost ? { ...loss, verified: { by, atUnixMs } } : { ...loss, unverified: 'singleNode' };
   }

@@ -123,6 +123,8 @@ export interface ObservedCluster {
   readonly runningChange?: string | undefined;
   /** What the runner has stored of the changes that have not succeeded, newest first. */
   readonly storedChanges?: readonly UnfinishedChange[];
+  /** When a restore rehearsal of this console found damaged or missing files. */
+  readonly backupDamageFoundAtUnixMs?: number | undefined;
   /** This console has lately stood still. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: Trends | undefined;

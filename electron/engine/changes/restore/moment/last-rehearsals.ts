@@ -2,12 +2,18 @@
 import * as z from 'zod';
 import { locationOf } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { Failure } from '../../../../contract/model.ts';
 import { type LastRehearsals, lastRehearsalsSchema, type Rehearsal } from '../../../../contract/rehearsal.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 
 const KIND = 'rehearsal';
-const recordSchema = lastRehearsalsSchema.omit({ isOutdated: true }).extend({ settings: z.string() });
+const recordSchema = lastRehearsalsSchema
+  .omit({ isOutdated: true })
+  .extend({ settings: z.string(), damageFoundAtUnixMs: z.number().optional() });
+const DAMAGE = new Set<Reason['kind']>(['unusableFiles', 'missingFiles', 'badPiece', 'badBackup']);
+
+type Reason = Failure | Rehearsal['problems'][number];
 
 type Parts = Pick<ClusterContext, 'store' | 'clock'>;
 
@@ -16,14 +22,14 @@ function settingsOf(cluster: StoredCluster): string {
   return JSON.stringify([generationIdOf(cluster), store && locationOf(store), recipients.toSorted()]);
 }
 
-function recordOf({ store }: Parts, clusterId: string) {
+function recordOf({ store }: Parts, clusterId: string): z.infer<typeof recordSchema> {
   return store.getDocument(KIND, clusterId, recordSchema) ?? { succeeded: null, failed: null, settings: '' };
 }
 
 /** `cluster`: as it was when the rehearsal began. */
 export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal: Rehearsal): void {
   const [problem] = rehearsal.problems;
-  if (problem) recordFailure(parts, cluster, problem.message);
+  if (problem) recordFailure(parts, cluster, problem);
   else
     parts.store.putDocument(KIND, cluster.clusterId, {
       succeeded: rehearsal,
@@ -32,13 +38,22 @@ export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal:
     });
 }
 
-export function recordFailure(parts: Parts, { clusterId }: StoredCluster, message: string): void {
+export function recordFailure(parts: Parts, { clusterId }: StoredCluster, { kind, message }: Reason): void {
   const failed = { atUnixMs: parts.clock(), message };
-  parts.store.putDocument(KIND, clusterId, { ...recordOf(parts, clusterId), failed });
+  parts.store.putDocument(KIND, clusterId, {
+    ...recordOf(parts, clusterId),
+    failed,
+    ...(DAMAGE.has(kind) && { damageFoundAtUnixMs: failed.atUnixMs }),
+  });
 }
 
 export function lastRehearsals(parts: Parts, clusterId: string): LastRehearsals {
   const current = settingsOf(parts.store.cluster(clusterId));
   const { succeeded, failed, settings } = recordOf(parts, clusterId);
   return { succeeded, failed, isOutdated: succeeded !== null && settings !== current };
+}
+
+/** When a rehearsal last found damaged or missing files, unless one has succeeded since. */
+export function damageFoundAt(parts: Parts, clusterId: string): number | undefined {
+  return recordOf(parts, clusterId).damageFoundAtUnixMs;
 }

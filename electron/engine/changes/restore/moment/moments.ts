@@ -14,8 +14,9 @@ import { begunBy, noteReplay, sourceNameOf } from './begun.ts';
 import type { Progress, Work } from './fetch.ts';
 import { findStored } from './find-store.ts';
 import { withIdleTime } from './idle.ts';
+import { missingFiles } from './pure/verdict.ts';
 import { type Description, reach } from './reach.ts';
-import { rehearse } from './rehearse.ts';
+import { factsOf, rehearse } from './rehearse.ts';
 
 const TOLD_EVERY_MS = 250;
 /** Whoever looks for the right moment tries many, and each is as large as the data. */
@@ -73,14 +74,18 @@ export class Moments {
     if (begun?.seed?.isOnHosts) return this.#keep(path, begun.manifest);
     const { target } = begun ?? request;
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
+    const claims = target.kind === 'latest' ? parts.store.listClusters().map((one) => factsOf(parts, one)) : [];
     const stored = await withIdleTime(parts, await findStored(parts, { ...request, target }), target);
     await mkdir(folder, { mode: 0o700 });
-    const { description } = await reach(
+    const { description, route } = await reach(
       stored,
       { resources: parts.resources, target, to: snapshot },
       { ...work, folder },
     );
     await rm(folder, { recursive: true });
+    const claim = claims.find(({ generationId }) => generationId === route.end.generationId);
+    const missing = claim && missingFiles(claim, { destination: stored.location, point: route.end });
+    if (missing) description.replayed?.doubts.push(missing.message);
     if (begun !== null && target.kind === 'time') description.replayed?.doubts.push(KEEPS_MOMENT);
     const manifest = await writeBackup({ snapshot, path }, description, work);
     await rm(snapshot);

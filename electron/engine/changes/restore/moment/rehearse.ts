@@ -26,9 +26,9 @@ export async function rehearse(parts: ScheduledParts, request: RehearsalRequest,
     if (owner) recordRehearsal(parts, owner, rehearsal);
     return rehearsal;
   } catch (error) {
-    const { kind, message } = failureOf(error);
-    const wasNotTried = work.signal.aborted || (kind === 'identityNeeded' && work.identity === '');
-    if (owner && !wasNotTried) recordFailure(parts, owner, message);
+    const failure = failureOf(error);
+    const wasNotTried = work.signal.aborted || (failure.kind === 'identityNeeded' && work.identity === '');
+    if (owner && !wasNotTried) recordFailure(parts, owner, failure);
     throw withRehearsalAdvice(error);
   } finally {
     await rm(work.folder, { recursive: true, force: true });
@@ -88,7 +88,7 @@ async function withCurrentKeys(
   }
 }
 
-function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): ClusterFacts {
+export function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): ClusterFacts {
   const { members, leader } = nodes.status(cluster.clusterId);
   const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
   const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};

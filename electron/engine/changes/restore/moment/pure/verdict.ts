@@ -73,14 +73,8 @@ function lagOf({ cluster, point, destination, nowUnixMs }: Evidence): Problem | 
     const message = 'The recovery point is of another generation: the cluster has been restored or recovered.';
     return { kind: 'otherGeneration', message, nextStep: BACK_UP };
   }
-  const claims = cluster.archived.filter(
-    (one) => destination === one.destination || destination.endsWith(`:${one.destination}`),
-  );
-  const archived = Math.max(0, ...claims.map(({ revision }) => revision));
-  if (archived > point.revision) {
-    const message = `The nodes have archived revision ${archived}, but the destination ends at revision ${point.revision}.`;
-    return { kind: 'missingFiles', message, nextStep: `Find out what removed the newest files. ${BACK_UP}` };
-  }
+  const missing = missingFiles(cluster, { destination, point });
+  if (missing !== null) return missing;
   if (cluster.revision !== null && cluster.revision <= point.revision) return null;
   const ageMs = nowUnixMs - point.atUnixMs;
   if (ageMs <= cluster.intervalMs + MAX_LAG_MS && !cluster.hasTrouble) return null;
@@ -104,4 +98,20 @@ function notesOf({ cluster, point, isDirectory, seen }: Evidence): string[] {
   if (isDirectory && seen.length === 1)
     notes.push('The directory was read from one machine only, which does not show that it would survive that machine.');
   return notes;
+}
+
+/** null: the destination has all that the nodes have reported as archived there. */
+export function missingFiles(
+  cluster: ClusterFacts,
+  { destination, point }: Pick<Evidence, 'destination' | 'point'>,
+): Problem | null {
+  const claims = cluster.archived.filter(
+    (one) => destination === one.destination || destination.endsWith(`:${one.destination}`),
+  );
+  const archived = Math.max(0, ...claims.map(({ revision }) => revision));
+  if (archived > point.revision) {
+    const message = `The nodes have archived revision ${archived}, but the destination ends at revision ${point.revision}.`;
+    return { kind: 'missingFiles', message, nextStep: `Find out what removed the newest files. ${BACK_UP}` };
+  }
+  return null;
 }
