@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keysOf } from './history.ts';
+import { gapNotices, keysOf } from './history.ts';
 
 const catalogue = {
   subjects: [
@@ -34,4 +34,18 @@ it('says that it leaves out a metric of another kind of subject', () => {
     keys: ['h-1/cpuRatio'],
     leftOut: 'there is no metric "fsyncP99Ms" of db1',
   });
+});
+
+it('warns about each cluster whose records an export cannot read', async () => {
+  const notices = await gapNotices(
+    {
+      catalogue: async () => ({
+        subjects: ['orders', 'users'].map((name, at) => ({ subject: `c-${at}`, name, kind: 'cluster' })),
+        metrics: [{ kind: 'cluster', metric: 'writes', unit: '', help: '' }],
+      }),
+      query: async ({ keys, fillsGaps }) => ({ notice: fillsGaps && keys[0] === 'c-1/writes' ? 'Unreadable.' : null }),
+    },
+    { fromUnixMs: 0, toUnixMs: 1000 },
+  );
+  expect(notices).toEqual(['users: Unreadable.']);
 });

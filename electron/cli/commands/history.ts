@@ -1,7 +1,8 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
 import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
+import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus } from '../../contract/history.ts';
+import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';
 import { note, printResult, UsageError } from '../context.ts';
@@ -63,7 +64,9 @@ export const historyCommands = [
     options: { ...periodOptions('1d'), '--out <file>': 'default: stdout, also with --json' },
     engine: 'reading',
     async run({ out: file, ...given }, client) {
-      const pieces = await client.history.export(keptPeriodOf(given));
+      const period = keptPeriodOf(given);
+      for (const notice of await gapNotices(client.history, period)) note(notice);
+      const pieces = await client.history.export(period);
       if (file !== undefined) {
         await writeFile(localPath(file), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
           throw error.path === undefined ? error : new UsageError(`cannot write ${file}: ${error.message}`);
@@ -94,6 +97,23 @@ export const historyCommands = [
     },
   }),
 ];
+
+interface HistorySource {
+  catalogue(): Promise<HistoryCatalogue>;
+  query(question: Omit<HistoryQuestion, 'mean' | 'source'>): Promise<Pick<HistoryBatch, 'notice'>>;
+}
+
+/** OpenMetrics text has no place for warnings, so a small query of each cluster finds out what an export lacks. */
+export async function gapNotices(history: HistorySource, period: Period): Promise<string[]> {
+  const catalogue = await history.catalogue();
+  const notices: string[] = [];
+  for (const { subject, name } of catalogue.subjects.filter(({ kind }) => kind === 'cluster')) {
+    const keys = keysOf(catalogue, [subject], null).keys.slice(0, 1);
+    const { notice } = await history.query({ keys, ...period, maxPoints: 2, fillsGaps: true });
+    if (notice !== null) notices.push(`${name}: ${notice}`);
+  }
+  return notices;
+}
 
 /** The series to query. Throws UsageError with the existing names. */
 export function keysOf(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { explain } from '../../engine/incidents/causes/pure/explain.ts';
-import { calmDown, end, facts, suffer } from '../../engine/incidents/causes/pure/records-under-test.ts';
+import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/pure/records-under-test.ts';
 import { detailsOf, summaryOf } from './incident-text.ts';
 
 test('the summary of several causes fits a screen of 80 by 24, and only the details list what is ruled out', () => {
@@ -18,7 +18,42 @@ test('the summary says so if it has no room for what is not known', () => {
   calmDown();
   end(3, 'killed');
   const lastLine = (count: number) =>
-    summaryOf({ ...explain(facts), notKnown: Array.from({ length: count }, (_, at) => `db${at} is off.`) }).at(-1);
+    summaryOf({ ...explain(facts), notKnown: Array.from({ length: count }, (_, slot) => `db${slot} is off.`) }).at(-1);
   expect(lastLine(30)).toContain('not known');
   expect(lastLine(0)).not.toContain('not known');
+});
+
+test('the summary says so if its period has several incidents', () => {
+  calmDown();
+  end(3, 'killed');
+  const summary = (...seconds: number[]) =>
+    summaryOf(
+      explain(facts),
+      seconds.map((second) => ({ beganAtUnixMs: at(second), endedAtUnixMs: at(second + 2) })),
+    ).join();
+  expect(summary(1, 20, 35, 50)).toContain('This period has 2 incidents');
+  expect(summary(1, 20, 50)).not.toContain('incidents');
+});
+
+test('the hint for an unreadable record names its node and cluster', () => {
+  calmDown();
+  Object.assign(node(2), { samples: [], problem: 'EACCES', remedies: [{ kind: 'showLog' }] });
+  expect(summaryOf(explain(facts)).join()).toContain('node log node-2 --cluster orders');
+});
+
+test('the advice asks who killed a node only if that is not known', () => {
+  calmDown();
+  end(3, 'killed');
+  expect(summaryOf(explain(facts)).join()).toContain('find out who');
+  const { nodeId } = node(3);
+  facts.acts.push({
+    kind: 'nodeKill',
+    title: 'Kill',
+    nodeId,
+    who: 'ann',
+    why: '',
+    fromUnixMs: at(20),
+    toUnixMs: at(21),
+  });
+  expect(explain(facts).causes[0]?.nextStep).toBe('If the kill was not planned, ask ann about it.');
 });

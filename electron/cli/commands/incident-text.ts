@@ -1,5 +1,6 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
 import type { Explanation, Finding, Report } from '../../contract/causes.ts';
+import type { Incident } from '../../contract/incidents.ts';
 import { findingsIn, reportIn } from '../../contract/post-mortem.ts';
 import { formatZonedTime } from '../../contract/times.ts';
 import { hintsFor } from '../hints.ts';
@@ -9,8 +10,15 @@ const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
 const MORE_UNKNOWN = 'Some things are not known. For those, and all evidence and findings: --details';
 
-/** The title, the main cause and its next step are always shown. The rest is added while it fits. */
-export function summaryOf(explanation: Explanation): string[] {
+/** The title, the main cause and its next step are always shown. The rest is added while it fits. `incidents`: the cluster's. */
+export function summaryOf(
+  explanation: Explanation,
+  incidents: readonly Pick<Incident, 'beganAtUnixMs' | 'endedAtUnixMs'>[] = [],
+): string[] {
+  const { length: count } = incidents.filter(
+    ({ beganAtUnixMs, endedAtUnixMs }) =>
+      beganAtUnixMs <= explanation.toUnixMs && (endedAtUnixMs ?? Infinity) >= explanation.fromUnixMs,
+  );
   const { notKnown, remedies } = explanation;
   const { figures, timeline } = reportIn(explanation);
   const { reasons, others, todo } = findingsIn(explanation);
@@ -26,6 +34,7 @@ export function summaryOf(explanation: Explanation): string[] {
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
+    ...(count > 1 ? [`This period has ${count} incidents. To see all of them: synod incident list`] : []),
     notKnown.every((text) => shown['Not known'].includes(text)) ? MORE : MORE_UNKNOWN,
   ];
   const add = (title: keyof typeof shown, more: readonly string[]) => {

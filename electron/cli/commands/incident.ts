@@ -37,7 +37,6 @@ function refuseTwoForms({ markdown, json }: Form): void {
 
 const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incident) =>
   markdownOf(explanation, { cluster, timeZone: timeZone(), incident });
-const describe = (explanation: Explanation, { details }: Form) => (details ? detailsOf : summaryOf)(explanation);
 
 export const incidentCommands = [
   group('incident', 'list incidents, explain them, and share them as bundles'),
@@ -80,11 +79,14 @@ export const incidentCommands = [
     prepare: refuseTwoForms,
     async run(given, client) {
       const period = periodOf(given);
-      const { clusterId, name } = await observedCluster(client, given.cluster);
+      const { clusterId, name, nodes } = await observedCluster(client, given.cluster);
       const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
-      printResult(given, explanation, () =>
-        given.markdown ? asMarkdown(explanation, name) : describe(explanation, given),
-      );
+      if (given.json || given.markdown || given.details)
+        return printResult(given, explanation, () =>
+          given.markdown ? asMarkdown(explanation, name) : detailsOf(explanation),
+        );
+      const incidents = (await client.incidents.list()).filter((one) => concerns(one, clusterId, nodes));
+      printResult(given, explanation, () => summaryOf(explanation, incidents));
     },
   }),
   command('incident note <text>', {

@@ -33,15 +33,16 @@ export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happe
       cluster === null ? members.some(({ hostName }) => hostName === host) : cluster === outline.name,
     )
     .filter(({ startedAtUnixMs, endedAtUnixMs }) => overlaps(startedAtUnixMs, endedAtUnixMs ?? startedAtUnixMs));
+  const found = incidents
+    .list()
+    .filter((one) => concerns(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs));
   return {
     outline,
-    incidents: incidents
-      .list()
-      .filter((one) => concerns(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs)),
+    incidents: found.slice(-MOST_HAPPENINGS),
     notes: notesIn(store, period),
     events: events.slice(0, MOST_HAPPENINGS),
     actions: actions.slice(-MOST_HAPPENINGS),
-    missing: Object.entries({ events, actions })
+    missing: Object.entries({ incidents: found, events, actions })
       .filter(([, { length }]) => length > MOST_HAPPENINGS)
       .map(
         ([what]) => `Only the first ${MOST_HAPPENINGS} ${what} are listed. Select a shorter period to see the rest.`,

@@ -18,9 +18,13 @@ const progressSchema = z.object({
   upToUnixMs: z.number(),
   /** The usual latency of commits at that time. */
   usualMs: z.number().nullable(),
-  gaps: z.array(gapSchema).default([]),
+  /** Missing if 0.4.0 or earlier wrote the document. */
+  gaps: z.array(gapSchema).optional(),
 });
-type Progress = z.infer<typeof progressSchema>;
+type Progress = z.infer<typeof progressSchema> & { gaps: SearchGap[] };
+
+/** 0.4.0 searched only this far back, and did not store which periods it skipped. */
+const OLD_SEARCH_MS = 24 * 3_600_000;
 
 /** A period whose records are gone is reported for this long. */
 const REPORTED_MS = 30 * 24 * 3_600_000;
@@ -30,19 +34,26 @@ const MAX_SIMILAR_GAPS = 5;
 export const isFinal = ({ reason }: SearchGap) => reason !== 'pending' && reason !== 'unreadable';
 
 export class SearchProgress {
-  readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument'>;
+  readonly #store: Pick<FleetStore, 'getDocument' | 'putDocument' | 'getCluster'>;
   readonly #clusterId: string;
 
-  constructor(store: Pick<FleetStore, 'getDocument' | 'putDocument'>, clusterId: string) {
+  constructor(store: Pick<FleetStore, 'getDocument' | 'putDocument' | 'getCluster'>, clusterId: string) {
     this.#store = store;
     this.#clusterId = clusterId;
   }
 
   /** The gaps are newest first. */
   read(): Progress {
-    return (
-      this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema) ?? { upToUnixMs: 0, usualMs: null, gaps: [] }
-    );
+    const stored = this.#store.getDocument(SEARCHED, this.#clusterId, progressSchema);
+    if (stored === null) return { upToUnixMs: 0, usualMs: null, gaps: [] };
+    return { ...stored, gaps: stored.gaps ?? this.#possiblySkipped(stored.upToUnixMs) };
+  }
+
+  #possiblySkipped(upToUnixMs: number): SearchGap[] {
+    const fromUnixMs = this.#store.getCluster(this.#clusterId)?.createdAtUnixMs ?? upToUnixMs;
+    const toUnixMs = upToUnixMs - OLD_SEARCH_MS;
+    const text = 'An earlier release may have skipped parts of this period. The search has not finished yet.';
+    return fromUnixMs < toUnixMs ? [{ fromUnixMs, toUnixMs, reason: 'pending', text, notedAtUnixMs: upToUnixMs }] : [];
   }
 
   update(changes: Partial<Progress>): void {

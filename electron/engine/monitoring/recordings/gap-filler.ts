@@ -7,6 +7,7 @@ import type { Period } from '../../../contract/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { LiveContext } from '../live/context.ts';
 import { RECENT_MS } from '../telemetry/figures.ts';
+import { HISTORY_SECONDS } from '../telemetry/history.ts';
 import { OLDEST_SECONDS } from '../telemetry/store/tiers.ts';
 import { fillPiece, newestPiece } from './backfill.ts';
 import { tellMissedEvents } from './missed-events.ts';
@@ -51,6 +52,7 @@ export class GapFiller {
       onNodeEvents: () => {},
       onState: () => {},
     });
+    parts.history.store?.onReplaced(() => this.#refill());
   }
 
   /** Fills the gaps within the period, newest first. Returns the ids of the nodes that could not be read. Never rejects. */
@@ -115,6 +117,22 @@ export class GapFiller {
     this.#due.set(clusterId, { timer: setTimeout(fill, SETTLE_MS).unref(), sinceMs });
   }
 
+  #refill(): void {
+    const { store, log } = this.#parts;
+    try {
+      for (const { clusterId } of store.listClusters()) {
+        store.removeDocument(BACKLOG, clusterId);
+        this.#fillSoon(clusterId);
+      }
+    } catch (error) {
+      log.warn({ err: error }, 'the new history file will not be refilled');
+    }
+  }
+
+  get #isFileUnusable(): boolean {
+    return this.#parts.history.store?.status.state === 'unusable';
+  }
+
   /** Saves how far the console has watched, and tries again where a record could not be read. */
   #tidy(): void {
     if (this.#isStopped) return;
@@ -132,22 +150,36 @@ export class GapFiller {
     const known = store.getDocument(COMPLETE, clusterId, completeSchema);
     const complete: Record<string, number> = {};
     const backlog = this.#backlog(clusterId);
-    const oldestUnixMs = Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - OLDEST_SECONDS * 1000);
+    const oldestUnixMs = this.#oldestUnixMs(clusterId);
     let hasGap = false;
     for (const { nodeId, hostId } of store.listMembers(clusterId)) {
       const upTo = Math.max(known?.[nodeId] ?? 0, oldestUnixMs);
       const watched = this.#watched.get(hostId);
       const isJoined = watched !== undefined && watched.fromUnixMs <= upTo;
       complete[nodeId] = isJoined ? Math.max(upTo, watched.toUnixMs) : upTo;
+      if (this.#isFileUnusable)
+        backlog[nodeId] = union([...(backlog[nodeId] ?? []), { fromUnixMs: upTo, toUnixMs: clock() }]);
       const isComplete = isJoined && !backlog[nodeId]?.length;
       hasGap ||= !isComplete && watched !== undefined && clock() - watched.fromUnixMs < RETRY_MS;
     }
+    if (this.#isFileUnusable) store.putDocument(BACKLOG, clusterId, backlog);
     store.putDocument(COMPLETE, clusterId, complete);
     return { complete, hasGap };
   }
 
+  #oldestUnixMs(clusterId: string): number {
+    const { store, clock } = this.#parts;
+    return Math.max(store.getCluster(clusterId)?.createdAtUnixMs ?? 0, clock() - OLDEST_SECONDS * 1000);
+  }
+
+  /** Without a document, any period may be missing: the file is new, or 0.4.0 wrote it and skipped long gaps. */
   #backlog(clusterId: string): Record<string, Period[]> {
-    return this.#parts.store.getDocument(BACKLOG, clusterId, backlogSchema) ?? {};
+    const { store, clock } = this.#parts;
+    const whole = { fromUnixMs: this.#oldestUnixMs(clusterId), toUnixMs: clock() };
+    return (
+      store.getDocument(BACKLOG, clusterId, backlogSchema) ??
+      Object.fromEntries(store.listMembers(clusterId).map(({ nodeId }) => [nodeId, [whole]]))
+    );
   }
 
   /** The timeline needs its events oldest first, so it gets the whole gap at once. The gap then joins the backlog. */
@@ -173,8 +205,12 @@ export class GapFiller {
     return true;
   }
 
-  /** false: nothing is left that can be filled now. */
-  async #fillNewest(clusterId: string, period: Period, problems: Map<string, string>): Promise<boolean> {
+  /** false: nothing is left that can be filled now. Without a usable file, `period` shrinks instead of the backlog. */
+  async #fillNewest(
+    clusterId: string,
+    period: { fromUnixMs: number; toUnixMs: number },
+    problems: Map<string, string>,
+  ): Promise<boolean> {
     const { store, clock } = this.#parts;
     const backlog = this.#backlog(clusterId);
     const readable = () => store.listMembers(clusterId).filter(({ nodeId }) => !problems.has(nodeId));
@@ -183,6 +219,15 @@ export class GapFiller {
     const piece = newestPiece(gap, clock());
     await fillPiece(this.#parts, { clusterId, ...piece, problems });
     if (this.#isOver(clusterId)) return false;
+    if (this.#isFileUnusable) {
+      period.toUnixMs = piece.fromUnixMs;
+      return period.toUnixMs > clock() - HISTORY_SECONDS * 1000;
+    }
+    if (store.getDocument(BACKLOG, clusterId, backlogSchema) === null) {
+      // The file was replaced meanwhile.
+      store.putDocument(BACKLOG, clusterId, this.#backlog(clusterId));
+      return true;
+    }
     for (const { nodeId } of readable()) backlog[nodeId] = without(backlog[nodeId] ?? [], piece);
     store.putDocument(BACKLOG, clusterId, backlog);
     return true;

@@ -79,8 +79,8 @@ interface Ending {
   readonly cause: string;
   /** The operations that end a node in this way. */
   readonly acts?: readonly string[];
-  /** How to remove the cause. A node that is down is to be started after that. */
-  readonly mend: (node: NodeFacts) => Advice;
+  /** How to remove the cause. A node that is down is to be started after that. `who`: the operator, if known. */
+  readonly mend: (node: NodeFacts, who?: string) => Advice;
 }
 
 export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: Ending): Found[] {
@@ -110,7 +110,8 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
             inJournal(absence, node, `The record and the log of ${node.name} show that it ${what}.${unasked}`),
             inChart(absence, nodeSeries(facts.nodes, 'decidedUpTo'), `${node.name} has no samples of that time.`),
           ],
-          advice: mendError(node, absence) ?? (absence.isOver ? mend(node) : joined([mend(node), start])),
+          advice:
+            mendError(node, absence) ?? (absence.isOver ? mend(node, act?.who) : joined([mend(node, act?.who), start])),
         };
       }),
   );

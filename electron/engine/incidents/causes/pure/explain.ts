@@ -93,7 +93,11 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       ...(consequences.includes(one) && { isConsequence: true }),
     })),
     ruledOut,
-    ...remediesOf(facts.nodes),
+    ...remediesOf(
+      facts.nodes.map(({ name, remedies = [] }) => ({
+        remedies: remedies.map((remedy) => ({ cluster: facts.clusterName, node: name, ...remedy })),
+      })),
+    ),
     notKnown: [
       ...coverage.notKnown,
       ...stillToCome(facts),

@@ -35,7 +35,11 @@ test('a series is one incident, in whichever order and however often it is read'
   expect(log.incidents[1]).toMatchObject({ incidentId: 1, endedAtUnixMs: at(1000), crashes: { length: 4 } });
 });
 
-test('maintenance covers a crash on its host', () => {
+test('maintenance covers a reboot of its host, but not a kill without one', () => {
   suffer([2], { inMaintenance: 2 });
-  expect(read([25])).toEqual([]);
+  expect(read([25], { way: 'hostRestarted', isUnclean: true })).toEqual([]);
+  node(2).lastRun = { way: 'killed', text: 'was killed', agoMs: 35_000 };
+  expect(read([])).toEqual([]);
+  node(2).lastRun = null;
+  expect(read([25])).toEqual(['node-2 of orders crashed']);
 });

@@ -2,8 +2,7 @@
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
-import type { Period } from '../../../../contract/period.ts';
-import { absencesOf } from '../../causes/pure/absences.ts';
+import { type Absence, absencesOf } from '../../causes/pure/absences.ts';
 import { episodesOf, overlap, periodOf } from '../../causes/pure/periods.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 
@@ -22,7 +21,7 @@ export function crashesIn(
 ): KeptSymptom[] {
   return nodes.flatMap((node) =>
     absencesOf(node)
-      .filter((absence) => isCrash(absence) && overlap(absence, period) && !wasInMaintenance(node, absence))
+      .filter((absence) => isCrash(absence) && overlap(absence, period) && !mayBePlannedReboot(node, absence))
       .map(({ fromUnixMs, toUnixMs, isOver, text }): KeptSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
         const words = { title: `${node.name} of ${cluster.name} crashed`, text: `${node.name} ${text}.` };
@@ -48,7 +47,9 @@ export function crashesIn(
   );
 }
 
-function wasInMaintenance({ samples, memberSlot }: NodeRecording, { fromUnixMs }: Period): boolean {
+/** Until the node is back, its host may still be shutting down. */
+function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs, way, isOver }: Absence): boolean {
+  if (isOver && way !== 'hostRestarted') return false;
   return samples.some(
     ({ inMaintenance, atUnixMs }) =>
       inMaintenance === memberSlot && atUnixMs <= fromUnixMs && fromUnixMs - atUnixMs <= MAINTENANCE_DOUBT_MS,

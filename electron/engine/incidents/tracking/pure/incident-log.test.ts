@@ -146,3 +146,19 @@ it('makes one incident of spells that are too short alone, from the first to the
     { title: 'orders had no quorum again and again', beganAtUnixMs: 9000, endedAtUnixMs: 232_000 },
   ]);
 });
+
+it('keeps an outage however often a minor problem recurs', () => {
+  const spells: Spell[] = [
+    ['noQuorum', orders, 10, 20],
+    ['slowCommits', orders, 200, 210],
+  ];
+  const { symptoms } = watch(new IncidentLog(), spells, [0, 220]);
+  const repeats = Array.from({ length: 510 }, (_, at) => {
+    const time = (at + 3) * 100_000;
+    const times = { beganAtUnixMs: time, seenAtUnixMs: time, endedAtUnixMs: time };
+    return keptSymptomSchema.parse({ ...symptoms[0], ...times, incidentId: at + 3, partOf: at + 3 });
+  });
+  const kept = told(new IncidentLog([...symptoms, ...repeats]));
+  expect(kept).toHaveLength(501);
+  expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
+});

@@ -1,9 +1,11 @@
 /** The incidents that a log of symptoms makes. An incident keeps its number when symptoms join or leave it. */
+import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
 import { type Group, groupsOf, incidentOf } from './grouping.ts';
 import { type KeptSymptom, numberOf } from './kept-symptom.ts';
 import { newestFirst, SymptomLog } from './symptom-log.ts';
 
+/** Outages and other incidents are counted separately, so that a recurring minor problem cannot evict an outage. */
 const KEPT = 500;
 
 export class IncidentLog {
@@ -44,10 +46,12 @@ export class IncidentLog {
   }
 
   #regroup(): void {
+    const counts = { outages: 0, others: 0 };
+    const fits = (group: Group) => ++counts[group.some(isOutage) ? 'outages' : 'others'] <= KEPT;
     const groups = this.#numbered(groupsOf(this.symptoms))
       .map((group) => ({ group, incident: incidentOf(group) }))
       .sort((a, b) => newestFirst(a.incident, b.incident))
-      .filter(({ group }, at) => at < KEPT || group.some(({ endedAtUnixMs }) => endedAtUnixMs === null));
+      .filter(({ group }) => fits(group) || group.some(({ endedAtUnixMs }) => endedAtUnixMs === null));
     this.#log.symptoms = groups.flatMap(({ group }) => group).sort(newestFirst);
     this.#worst = new Map(groups.map(({ group, incident }) => [incident.incidentId, group[0]]));
     this.incidents = groups.map(({ incident }) => incident);

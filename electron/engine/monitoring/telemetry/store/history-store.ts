@@ -3,6 +3,7 @@
  * dropped and counted, so nothing queues up.
  */
 import { Worker } from 'node:worker_threads';
+import { Listeners } from '../../../state/basics/listeners.ts';
 import type { Frame } from '../rings/frame.ts';
 import type { Columns } from '../rings/rings.ts';
 import {
@@ -50,6 +51,9 @@ export class HistoryUnavailableError extends Error {
 export class HistoryStore {
   readonly #worker: Worker;
   readonly #onNotice: (notice: string) => void;
+  readonly #replacements = new Listeners();
+  /** Calls the listener when the file has been set aside and an empty one has taken its place. */
+  readonly onReplaced = this.#replacements.add;
   readonly #ids = new Map<string, number>();
   #lastId = 0;
   #news: Subject[] = [];
@@ -170,14 +174,14 @@ export class HistoryStore {
           this.#lastId = Math.max(this.#lastId, id);
         }
         this.#state = 'ready';
-        if (message.notice !== null) this.#say(message.notice);
+        if (message.notice !== null) this.#noteReplaced(message.notice);
         for (const frame of this.#early.splice(0)) this.put(frame);
         return;
       case 'taken':
         this.#waiting -= 1;
         if (message.failure === null) this.#lastFailure = null;
         else this.#drop(message.failure);
-        if (message.notice !== null) this.#say(message.notice);
+        if (message.notice !== null) this.#noteReplaced(message.notice);
         return;
       case 'unusable':
         return this.#give(message.why);
@@ -205,6 +209,11 @@ export class HistoryStore {
   #refuseAll(why: string): void {
     for (const { reject } of this.#asked.values()) reject(new HistoryUnavailableError(why));
     this.#asked.clear();
+  }
+
+  #noteReplaced(notice: string): void {
+    this.#say(notice);
+    this.#replacements.tell();
   }
 
   #say(notice: string): void {

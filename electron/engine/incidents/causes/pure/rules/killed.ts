@@ -10,7 +10,13 @@ export const killed: Cause = {
     endings(facts, {
       cause: 'killed',
       acts: ['nodeKill'],
-      mend: (node) => advice(`If nobody meant to, find out who sent the signal on ${node.hostName}.`, showLog(node)),
+      mend: (node, who) =>
+        advice(
+          who === undefined
+            ? `If nobody meant to, find out who sent the signal on ${node.hostName}.`
+            : `If the kill was not planned, ask ${who} about it.`,
+          showLog(node),
+        ),
     }),
   against: () => 'No record ends abruptly without another explanation.',
 };
