@@ -42,7 +42,7 @@ groups:
             sum by (job) (rate(synod_client_calls_total{outcome!~"ok|rejected|cancelled|limited"}[1m]))
             + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
           ) / (
-            sum by (job) (rate(synod_client_calls_total{outcome!~"cancelled|limited"}[1m]))
+            sum by (job) (rate(synod_client_calls_total{outcome!="cancelled", outcome!="limited"}[1m]))
             + sum by (job) (rate(synod_client_refused_handshakes_total[1m]))
           )
 

@@ -4,7 +4,7 @@ import type { Invariant } from './story.ts';
 export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken: Invariant]>> = {
   applyFinishesDestruction: [70, 'acknowledged writes are kept'],
   authorityWithoutMajority: [165, 'no outage without consent'],
-  conflictsIgnored: [49, 'a stopped node stays stopped'],
+  conflictsIgnored: [20, 'the remedies lead to a serving cluster'],
   consentUnchecked: [77, 'no outage without consent'],
   disksOverlooked: [3, 'acknowledged writes are kept'],
   emptiedHostsSeededAgain: [255, 'acknowledged writes are kept'],
