@@ -273,3 +273,12 @@ it('sends the tail from any node that stops, and claims no later time than a quo
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
 });
+
+it('sends the tail from a node that stops just after its start', async () => {
+  const site = await begun();
+  const { lastSlot } = site.pieces.at(-1) as Piece;
+  for (const slot of [2, 3]) site.host(slot).shipper = null;
+  site.start(1);
+  await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
+  expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot });
+});

@@ -112,9 +112,12 @@ export class LogShipper {
    * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
    */
   async sendTail(cut: Cut): Promise<void> {
-    const { progress, shippers } = this.#situation();
-    if (progress === null || progress.location !== this.#port.duties()?.location || !this.#knowsLatestDuties()) return;
-    const after = resumeAt(progress, shippers.slice(0, 1));
+    const location = this.#port.duties()?.location;
+    if (!location || !this.#knowsLatestDuties()) return;
+    // Just after a start, or after the first backup, this node does not know yet where the archive ends.
+    const known = this.#progress?.location === location ? this.#progress : null;
+    const progress = known?.log ? known : await this.#port.list(0);
+    const after = resumeAt(progress, this.#situation().shippers.slice(0, 1));
     if (after === null || cut.slot <= after.slot) return;
     const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
     await this.#port.send(after.slot + 1, { ...cut, untilUnixMs }, after !== progress.log);
