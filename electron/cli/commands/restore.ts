@@ -24,6 +24,7 @@ import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
 import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
 import { indented, type Lines } from '../lines.ts';
 import { momentOptions, pinnedTo, replayMoment, targetOf } from '../moment.ts';
+import { observedCluster } from '../observed.ts';
 import { commaList, consentOptions, whyOption } from '../options.ts';
 import { print } from '../output.ts';
 import { table } from '../table.ts';
@@ -89,6 +90,8 @@ keeps revision and history, and "cluster create" continues without the file.`,
         // A wrong name must not wait for a long replay.
         const cluster = await storedCluster(client, name);
         refuseOtherName(given, cluster.name);
+        // The engine warns if the destination ends before what the nodes report as archived.
+        if (target?.kind === 'latest') await observedCluster(client, name);
         const { pinned, ...backup } = await open(cluster.name);
         const source = { kind: 'backup', ...backup } as const;
         return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
