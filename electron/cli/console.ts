@@ -28,7 +28,7 @@ interface RunningConsole {
  * The history's thread would get a young generation as large as the launcher has made the engine's. And samples live for
  * a second, long enough to count as old: by default V8 lets them pile up to four times the heap before it collects.
  */
-const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=40'];
+const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=20'];
 
 function serveOn(port: number, stateDir: string, engine: Engine | Admit): Promise<ConsoleServer> {
   const command = commandLine(['serve', '--state', stateDir], []);
