@@ -38,6 +38,7 @@ import { PauseSnapshots } from '../server/state/pause-snapshots.ts';
 import { enterQuarantine } from '../server/state/quarantine.ts';
 import { recoverNode, WholeLogNeededError } from '../server/birth/recover.ts';
 import { StateAudit } from '../server/state/state-audit.ts';
+import { waitForLog } from '../server/state/wait-for-log.ts';
 import { NodeMeters } from '../server/telemetry/sample.ts';
 import { plantSeed, refuseLessThanSeed } from '../server/birth/seed.ts';
 import { type InstalledState, Snapshots } from '../server/state/snapshots.ts';
@@ -226,6 +227,7 @@ async function prepare(
     peers: () => membership.reachable(performance.now()),
     audit,
     alarms,
+    waitForLog: waitForLog(storage, config.heartbeatMs),
     trim: (slot) => trimmer.trim(slot),
   });
   await plantSeed({ loaded, storage, store, work, onProgress: progress });

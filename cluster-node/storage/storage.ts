@@ -242,6 +242,11 @@ export class Storage {
     await this.#baseDurable(slot);
   }
 
+  /** Resolves when the log on disk records this slot as decided. Throws LogClosedError if the log is closed first. */
+  untilDecided(slot: Slot): Promise<void> {
+    return this.#driver.until(() => this.#index.decidedUpTo >= slot);
+  }
+
   /** Begins a log that needs none of the present files, with these accepted entries. Returns its first segment. */
   beginAnew(entries: readonly Entry[]): number {
     const segment = this.#driver.planner.beginAnew();

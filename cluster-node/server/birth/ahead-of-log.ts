@@ -2,11 +2,12 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { RecoveredState } from '../../paxos/interface.ts';
 
 /**
- * Whether some slots are only in the snapshot. That happens if the node crashed before its log recorded a fetched
- * snapshot, or before its own disk had synced entries that the other nodes had chosen.
+ * Whether the snapshot covers slots that the log does not record as decided. That happens if the node crashed before its
+ * log recorded a fetched snapshot, or while its log was stalled. The log's entries in those slots may be proposals that
+ * were never chosen, and the next record of a decided slot would mark them as decided. So the log must be reset first.
+ *
+ * An ordinary restart keeps the log, because the node's own snapshots wait for it (server/state/wait-for-log.ts).
  */
-export function isAheadOfLog(snapshotSlot: Slot, { decidedUpTo, accepted }: RecoveredState): boolean {
-  let reached = decidedUpTo;
-  for (const { slot } of accepted) if (slot === reached + 1) reached = slot;
-  return snapshotSlot > reached;
+export function isAheadOfLog(snapshotSlot: Slot, { decidedUpTo }: RecoveredState): boolean {
+  return snapshotSlot > decidedUpTo;
 }

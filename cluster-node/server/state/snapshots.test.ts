@@ -33,6 +33,7 @@ test('the newest snapshot that falls due during another is written next, and an 
     peers: () => [],
     audit,
     alarms: new Alarms({ record: () => undefined }),
+    waitForLog: () => Promise.resolve(),
     trim: (slot) => done.push(`trim ${slot}`),
   });
   const machine = new KeyValueMachine(rule);

@@ -30,6 +30,7 @@ import type { GrantorFile } from './grantor-file.ts';
 import { withSlabsReady } from './ready-slabs.ts';
 import { sinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
+import type { WaitForLog } from './wait-for-log.ts';
 
 const SERVED_AT_MOST = 2;
 const RETRY_MS = 3000;
@@ -82,6 +83,7 @@ export interface SnapshotsParts {
   readonly peers: () => readonly MemberAddress[];
   /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
   readonly audit: Pick<StateAudit, 'isDisputed' | 'isOdd' | 'agreedContentUpTo'>;
+  readonly waitForLog: WaitForLog;
   /** The log may forget what is at or below this slot. */
   readonly trim: (slot: Slot) => void;
   readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
@@ -195,7 +197,8 @@ export class Snapshots {
       state.onTaken?.(snapshot);
       if (before > 0 && !state.isExtra) this.#parts.trim(before);
     };
-    this.#await(this.#write(state, terms).then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
+    const written = this.#parts.waitForLog(state.view.slot, this.#stop.signal).then(() => this.#write(state, terms));
+    this.#await(written.then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
   }
 
   #await(taking: Promise<unknown>): void {
