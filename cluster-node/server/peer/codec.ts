@@ -71,6 +71,8 @@ export interface DigestFrame {
 export interface Refused {
   readonly kind: 'refused';
   readonly reason: string;
+  /** OpenSSL's code, if the certificate was refused. Releases before `certificateErrors` cannot decode this field. */
+  readonly certificateError?: string;
 }
 /**
  * Keep-alive of one connection, separate from Paxos: shows that the path still carries bytes, and what the sender has
@@ -152,6 +154,7 @@ function writeFields(writer: ByteWriter, frame: Frame): void {
       return;
     case 'refused':
       writer.text(frame.reason);
+      if (frame.certificateError !== undefined) writer.text(frame.certificateError);
       return;
     case 'ping':
       writer.integer(frame.syncedUpTo);
@@ -234,7 +237,7 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
     case 'stateDigest':
       return { kind, of: oneOf(digestKinds, reader.u8()), slot: reader.integer(), digest: reader.text(64) };
     case 'refused':
-      return { kind, reason: reader.text(1024) };
+      return { kind, reason: reader.text(1024), ...(reader.remaining > 0 && { certificateError: reader.text(1024) }) };
     case 'ping':
       return { kind, syncedUpTo: reader.integer() };
     case 'pong':

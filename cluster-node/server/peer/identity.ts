@@ -1,8 +1,13 @@
 /** Identifies the other end: the node id is in the certificate as the URI `synod:<nodeId>` (SAN). */
+import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import type { TlsTexts } from '../net/current-tls.ts';
 
 export type PeerTls = TlsTexts;
+
+/** The DER that precedes the authority key identifier in Synod's certificates. Node has no accessor for it. */
+const BEFORE_CA_KEY_ID = Buffer.from('0603551d23041830168014', 'hex');
+const KEY_ID_BYTES = 20;
 
 /** Every identity that the certificate claims. Its chain was verified by TLS already. */
 function nodeIdsOf(subjectAltName: string | undefined): string[] {
@@ -23,4 +28,20 @@ export function checkNodeIdentity(nodeId: string): (host: string, certificate: P
       `${host} showed a certificate for ${claimed.join(', ') || 'no node'} where ${nodeId} was expected`,
     );
   };
+}
+
+/**
+ * The key identifier of the CA in the server's certificate, if the certificate names this node id and another CA signed
+ * this node's own. Names do not distinguish the CAs of a cluster. The result is unverified, so it must grant no access.
+ */
+export function foreignCaOf(socket: TLSSocket, nodeId: string, own: PeerTls): string | undefined {
+  const { raw, subjectaltname } = socket.getPeerCertificate();
+  if (!nodeIdsOf(subjectaltname).includes(nodeId)) return undefined;
+  const keyId = caKeyIdIn(raw);
+  return keyId === caKeyIdIn(new X509Certificate(own.cert).raw) ? undefined : keyId;
+}
+
+function caKeyIdIn(certificate: Buffer): string | undefined {
+  const at = certificate.indexOf(BEFORE_CA_KEY_ID);
+  return at < 0 ? undefined : certificate.subarray(at + BEFORE_CA_KEY_ID.length).toString('hex', 0, KEY_ID_BYTES);
 }

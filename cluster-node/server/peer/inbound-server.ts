@@ -6,7 +6,6 @@
  */
 import type { Socket } from 'node:net';
 import type tls from 'node:tls';
-import { certificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supersedes } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
@@ -15,6 +14,7 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
 import { Newcomers } from '../net/newcomers.ts';
+import { refusalOfCertificate } from './certificate-refusal.ts';
 import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
@@ -155,10 +155,10 @@ export class InboundServer {
 
   /** A peer sends its hello only if it accepts this node's certificate. The deadline for newcomers ends a silent one. */
   #refuseCertificate(socket: tls.TLSSocket): void {
-    const reason = certificateRefusal(String(socket.authorizationError));
+    const refusal = refusalOfCertificate(String(socket.authorizationError), releaseAt(socket));
     const claimed = peerNodeIds(socket);
-    this.#options.onRefused(socket.remoteAddress ?? 'unknown address', reason);
-    socket.end(encodeFrame({ kind: 'refused', reason }));
+    this.#options.onRefused(socket.remoteAddress ?? 'unknown address', refusal.reason);
+    socket.end(encodeFrame(refusal));
     socket.once('data', () => {
       this.#options.onAcceptedBy?.(claimed);
       socket.destroySoon();

@@ -11,7 +11,7 @@ import { connectTls } from '../net/current-tls.ts';
 import { flawInRefusal, flawOfCertificate } from './certificate-refusal.ts';
 import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
-import { checkNodeIdentity, type PeerTls } from './identity.ts';
+import { checkNodeIdentity, foreignCaOf, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
 import { isAtLeast, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import { PageUnderWay } from './page-under-way.ts';
@@ -63,6 +63,8 @@ export class OutboundLink {
   readonly page = new PageUnderWay();
   /** Why the last attempt was refused. null: it succeeded, or failed in another way. */
   refusal: LinkFlaw | null = null;
+  /** See `PeerRefusal`. From the last completed handshake. */
+  foreignCa: string | undefined;
   #attemptRefusal: LinkFlaw | null = null;
   readonly #options: OutboundLinkOptions;
   readonly #queue = new OutboundQueue();
@@ -165,6 +167,10 @@ export class OutboundLink {
       guard.refresh();
     };
     socket.on('connect', onStep);
+    // Node's own listener discards a certificate that it refuses.
+    socket.prependOnceListener('secure', () => {
+      this.foreignCa = foreignCaOf(socket, peer.nodeId, keys);
+    });
     socket.on('secureConnect', () => {
       onStep();
       socket.write(encodeFrame({ ...hello, syncedUpTo: this.#options.length.now }));
@@ -205,7 +211,7 @@ export class OutboundLink {
   #onFrame(frame: Frame, socket: tls.TLSSocket): string | null {
     if (frame.kind === 'pong' && this.#isUp) return null;
     if (frame.kind === 'refused')
-      return this.#tellFlaw(flawInRefusal(frame.reason), `refused by the peer: ${frame.reason}`);
+      return this.#tellFlaw(flawInRefusal(frame, releaseAt(socket)), `refused by the peer: ${frame.reason}`);
     if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
     this.#options.onHello?.(frame);
     const mismatch = helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) });

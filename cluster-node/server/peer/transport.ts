@@ -191,10 +191,15 @@ export class Transport {
   }
 
   refusalOf(memberSlot: MemberSlot): PeerRefusal | null {
-    const flaw = this.#links.get(memberSlot)?.link.refusal;
+    const { refusal: flaw, foreignCa } = this.#links.get(memberSlot)?.link ?? {};
     if (!flaw) return null;
     const isAccepted = performance.now() - (this.#acceptedAtMs.get(memberSlot) ?? -Infinity) < ACCEPTED_FOR_MS;
-    return { memberSlot, flaw, isOneSided: isAccepted || isRefusalByPeer(flaw) };
+    return {
+      memberSlot,
+      flaw,
+      isOneSided: isAccepted || isRefusalByPeer(flaw),
+      ...(flaw === 'certificate' && { foreignCa }),
+    };
   }
 
   async close(): Promise<void> {

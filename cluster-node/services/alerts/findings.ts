@@ -75,17 +75,16 @@ export function findingsOf(known: Knowledge): Findings {
 /**
  * This node is at fault for refusals with a majority of the voters, which all treat it alike. They are running and
  * report it, so it must not also report a lost quorum. If every node refuses every other, each of them reports that.
+ * Where the refusal is mutual, the peers count as alike if they share a CA that this node lacks.
  */
 function isReportedByPeers(
   { situation: { voters, refusedLinks, quorum } }: Verdict,
   { self, reports }: Knowledge,
 ): boolean {
   if (quorum.hasQuorum || !nodesAtFault(refusedLinks).has(self)) return false;
-  const oneSided =
-    reports.get(self)?.refusals?.filter((one) => one.isOneSided && voters.includes(one.memberSlot)) ?? [];
-  return [...Map.groupBy(oneSided, ({ flaw }) => flaw).values()].some(({ length }) =>
-    isMajority(length, voters.length),
-  );
+  const refusals = reports.get(self)?.refusals?.filter(({ memberSlot }) => voters.includes(memberSlot)) ?? [];
+  const alike = Map.groupBy(refusals, ({ isOneSided, flaw, foreignCa }) => (isOneSided ? flaw : foreignCa));
+  return [...alike].some(([shared, { length }]) => shared !== undefined && isMajority(length, voters.length));
 }
 
 export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {

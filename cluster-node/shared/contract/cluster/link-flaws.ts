@@ -32,5 +32,7 @@ export const peerRefusalSchema = z.object({
   flaw: linkFlawSchema.catch('refusedByPeer'),
   /** The end that is refused accepts the certificate of the other end. */
   isOneSided: z.boolean().optional(),
+  /** Identifies the CA of the member's untrusted certificate, unless that CA also signed the node's own certificate. */
+  foreignCa: z.string().optional(),
 });
 export type PeerRefusal = z.infer<typeof peerRefusalSchema>;
