@@ -205,6 +205,11 @@ export function stampTimeOf(bytes: Uint8Array): number | null {
   return bytes[0] === STAMPED_VERSION ? numberAt(bytes, ENVELOPE_BYTES, ENVELOPE_BYTES + TIME_BYTES) : null;
 }
 
+/** Whether the command renews leases, without decoding it. */
+export function isLeaseRenewal(bytes: Uint8Array): boolean {
+  return kinds[((bytes[1] ?? 0) % IS_LARGE) - 1] === 'leaseRenew';
+}
+
 /** Inverse of `encodeCommand`; the result shares the memory of `bytes`. Throws CommandFormatError. */
 export function decodeCommand(bytes: Uint8Array): Command {
   if (bytes.length < ENVELOPE_BYTES || (bytes[0] !== FORMAT_VERSION && bytes[0] !== STAMPED_VERSION))

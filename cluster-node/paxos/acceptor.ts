@@ -23,7 +23,8 @@ const MAX_BATCHES_AT_ONCE = 4;
 const PAGES_IN_BATCH = 16;
 /**
  * The acceptor takes slots up to this many times `maxUndecidedSlots` (one window) above its decided slots. A leader's
- * new proposals stay within one window. Values that it recovered in phase 1 may reach further, but at most this many
+ * new proposals stay within one window, plus the reserve for urgent values.
+ * Values that it recovered in phase 1 may reach further, but at most this many
  * windows above the highest decided slot in its quorum, since no acceptor took more. A lagging node catches up to that
  * slot, and the leader then resends what it dropped. The limit keeps one wrong slot number from opening a gap that the
  * next leader would have to fill, and keeps a node that is far behind from holding everything decided meanwhile.

@@ -32,6 +32,11 @@ export interface CoreOptions {
    * DEFAULT_UNDECIDED_BYTES.
    */
   readonly maxUndecidedBytes?: number;
+  /**
+   * Identifies the few, small values that overload must not hold back. They may exceed both limits by a quarter, and do not
+   * wait for the send window. It is called only when a limit is reached. Default: no value is urgent.
+   */
+  readonly isUrgent?: (value: Uint8Array) => boolean;
   /** With a quorum within this round trip, a leader has only one small batch undecided at a time. Default: no member is near. */
   readonly nearMs?: number;
   /** Byte limit on the values in one accept, promise page or catch-up page. */

@@ -13,7 +13,7 @@ import { type Configuration, encodeConfiguration } from '../shared/contract/clus
 import type { Accept, Accepted, Entry, RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Follower } from './follower.ts';
-import { type CoreOptions, DEFAULT_UNDECIDED_BYTES, TICKS_PER_HEARTBEAT } from './interface.ts';
+import { type CoreOptions, TICKS_PER_HEARTBEAT } from './interface.ts';
 import type { Learner } from './learner.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
@@ -23,6 +23,7 @@ import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
 import { Reservations } from './reservations.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_BYTES } from './send-window.ts';
+import { isFull } from './undecided-limits.ts';
 
 /** Maximum number of slots in one accept, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
@@ -121,7 +122,7 @@ export class Leadership {
   propose(value: Uint8Array, digest: number, origin: MemberSlot): boolean {
     const isForwarded = origin !== this.#parts.options.self;
     if (isForwarded && this.#known.has(digest)) return true;
-    if (this.#isFull()) return false;
+    if (this.#isFull(value)) return false;
     if (isForwarded) this.#known.set(digest, true);
     this.#gather({ value, digest, isStop: false });
     const follower = this.#followers.get(origin);
@@ -275,11 +276,9 @@ export class Leadership {
     return this.durableUpTo(member) >= this.#proposedUpTo;
   }
 
-  #isFull(): boolean {
+  #isFull(value?: Uint8Array): boolean {
     const { log, options } = this.#parts;
-    const bytes = log.undecidedBytes + this.#gatheredBytes;
-    if (bytes >= (options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES)) return true;
-    return this.undecidedSlots >= options.maxUndecidedSlots;
+    return isFull(options, this.undecidedSlots, log.undecidedBytes + this.#gatheredBytes, value);
   }
 
   #gather(proposal: Proposal): void {

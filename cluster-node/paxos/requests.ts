@@ -9,10 +9,11 @@ import { NumberMap } from '../shared/basics/number-map.ts';
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
 import type { Entry, Forward, ForwardRefused, RequestId } from '../shared/contract/cluster/peer.ts';
-import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
+import type { CoreOptions } from './interface.ts';
 import type { Outbox } from './outbox.ts';
 import { patienceMs } from './patience.ts';
 import { MESSAGE_BYTES, type Parcel, SendWindow } from './send-window.ts';
+import { isFull } from './undecided-limits.ts';
 
 const MAX_HOPS = 2;
 
@@ -71,8 +72,7 @@ export class ClientRequests {
   add(request: RequestId, value: Uint8Array, waitMs = 0): void {
     if (isConfigurationValue(value)) throw new RangeError('a client request must not be a configuration');
     const { out, options } = this.#parts;
-    const isFull = this.#bytes >= (options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES);
-    if (isFull || this.#bySequence.size >= options.maxUndecidedSlots) {
+    if (isFull(options, this.#bySequence.size, this.#bytes, value)) {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
     }
@@ -189,7 +189,8 @@ export class ClientRequests {
     if (outcome === 'notLeader') {
       const next = route.next(request.sequence + pending.attempts);
       if (next === 0) return;
-      if (pending.parcel === null && this.#forwards.roomBytes === 0) return this.#waitForRoom(pending);
+      if (pending.parcel === null && this.#forwards.roomBytes === 0 && !options.isUrgent?.(value))
+        return this.#waitForRoom(pending);
       pending.parcel ??= this.#forwards.send(value.length + MESSAGE_BYTES, out.nowMs);
       out.send(next, { kind: 'forward', request, value, hops: 0 });
     }

@@ -1,4 +1,5 @@
 /** Creates the Paxos core from the node's configuration and its recovered state. */
+import { isLeaseRenewal } from '../../kv/command.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { LoadedConfig } from './load-config.ts';
 import type { RecoveredNode } from './recover.ts';
@@ -26,6 +27,7 @@ export function createCore(
     electionTimeoutMs,
     seed: boot % 2 ** 32,
     ...CORE_LIMITS,
+    isUrgent: isLeaseRenewal,
   };
   return new PaxosCore(options, recovered.core);
 }

@@ -1,6 +1,7 @@
 /** Decides which messages of other nodes are admitted. Paxos tolerates the loss of the others, and their senders repeat them. */
 import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { isLeaseRenewal } from '../../kv/command.ts';
 import type { Alarms } from '../events/alarms.ts';
 import { alarmEvent } from '../events/event-text.ts';
 import { BallotGuard } from './ballot-guard.ts';
@@ -16,7 +17,7 @@ export interface DoorParts {
   readonly nameOf: (member: MemberSlot) => string;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
-  /** The disk or the machine is far behind: messages that would make this node write are dropped. */
+  /** The disk or the machine is far behind: messages that would make this node write are dropped, except lease renewals. */
   readonly isBacklogged: () => boolean;
 }
 
@@ -46,6 +47,6 @@ export class Door {
       return false;
     }
     const makesRecords = kind === 'accept' || kind === 'catchUpEntries' || kind === 'promise' || kind === 'forward';
-    return !makesRecords || !isBacklogged();
+    return !makesRecords || !isBacklogged() || (kind === 'forward' && isLeaseRenewal(message.value));
   }
 }

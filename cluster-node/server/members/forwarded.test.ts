@@ -3,6 +3,9 @@ import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import type { Forward } from '../../shared/contract/cluster/peer.ts';
 import { encodeCommand } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
+import type { Alarms } from '../events/alarms.ts';
+import type { EventLog } from '../events/event-log.ts';
+import { Door } from './door.ts';
 import { flawOf, MAX_VALUE_BYTES } from './forwarded.ts';
 
 const request = { origin: 2, boot: 77, sequence: 5 };
@@ -27,6 +30,15 @@ test('whatever bit of a value is damaged, all nodes agree: refused at the door, 
   const admitted = damagedValues.filter((value) => flawOf(forward(value)) === null);
   expect(admitted.length).toBeGreaterThan(0);
   for (const value of admitted) expect(hashAfter(value)).toBe(hashAfter(value));
+});
+
+test('a node with a backlog drops forwarded requests, except lease renewals', () => {
+  const unused = { nameOf: String, eventLog: {} as EventLog, alarms: {} as Alarms };
+  const door = new Door({ ...unused, promised: 0, isBacklogged: () => true });
+  const renewals = [{}, { user: 'alice', stamp: { atUnixMs: 1, author: '' } }].map((more) =>
+    encodeCommand({ request, acknowledgedBelow: 5, ...more }, { kind: 'leaseRenew', request: [1n] }),
+  );
+  expect([sound, ...renewals].map((value) => door.admits(2, forward(value)))).toEqual([false, true, true]);
 });
 
 function hashAfter(value: Uint8Array): string {

@@ -1,0 +1,12 @@
+import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
+
+/** The reserve must be larger than the largest value, by which ordinary requests can exceed the byte limit. */
+const URGENT_RATIO = 1.25;
+
+/** Whether a leader or an origin that holds this many undecided slots and bytes must refuse the value. */
+export function isFull(options: CoreOptions, slots: number, bytes: number, value?: Uint8Array): boolean {
+  const { maxUndecidedSlots, maxUndecidedBytes = DEFAULT_UNDECIDED_BYTES } = options;
+  if (slots < maxUndecidedSlots && bytes < maxUndecidedBytes) return false;
+  if (value === undefined || !options.isUrgent?.(value)) return true;
+  return slots >= URGENT_RATIO * maxUndecidedSlots || bytes >= URGENT_RATIO * maxUndecidedBytes;
+}
