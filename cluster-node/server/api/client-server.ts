@@ -159,7 +159,7 @@ export function createClientServer(
     conversations: new Map([
       ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
       ...keepAliveMethods(port, (client) => !sharing.limits.admits(client)),
-      ...lockMethods(port, bounds.maxRequestBytes),
+      ...lockMethods(port, bounds.maxRequestBytes, sharing),
     ]),
   });
   const service = {

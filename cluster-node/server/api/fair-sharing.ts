@@ -90,6 +90,23 @@ export class FairSharing {
     return !counted.isLimited;
   }
 
+  /**
+   * Queues a call of the Lock or Election service. Resolves to a function that frees its seats, and may be called
+   * repeatedly. The call frees them before it waits for a lock, or waiters would keep the holder from unlocking.
+   */
+  async takeSeats(counted: CountedCall, requestBytes: number): Promise<() => void> {
+    if (isExempt(counted)) return () => {};
+    const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
+    const seats = 1 + Math.floor(requestBytes / SEAT_BYTES);
+    let release: (() => void) | null = lane.enter(seats, nowMs())
+      ? () => lane.leave(seats)
+      : await new Promise<() => void>((start) => lane.submit({ who: counted.who, seats, start }));
+    return () => {
+      release?.();
+      release = null;
+    };
+  }
+
   wrap({ methods, streams, conversations }: Methods): Methods {
     return {
       methods: new Map([...methods].map(([path, method]) => [path, this.#unary(path, method)])),

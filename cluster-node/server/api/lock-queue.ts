@@ -53,10 +53,12 @@ export class LockQueue {
   /**
    * Resolves once the caller's place is first in the queue. An abort gives up the place if it is still waiting. A lease
    * that already has a place keeps it, with the new `value` if there is one. Throws GrpcError.
+   * `onPlaced` is called when the place is written and only waiting remains.
    */
   async enter(
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
     signal: AbortSignal,
+    onPlaced?: () => void,
   ): Promise<Waiter> {
     const under = lease === 0n ? await this.#grant() : lease;
     const key = Buffer.concat([prefixOf(name), Buffer.from(under.toString(16))]);
@@ -72,6 +74,7 @@ export class LockQueue {
     const place = { key, createRevision, lease: under };
     try {
       if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
+      onPlaced?.();
       const hasWaited = await this.#waitForTurn(name, createRevision, signal);
       // A lagging node may see the caller's turn come although the lease has since ended and another client holds the
       // lock.

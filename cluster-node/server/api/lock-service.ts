@@ -10,6 +10,7 @@ import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
+import type { FairSharing } from './fair-sharing.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { LockQueue } from './lock-queue.ts';
 import { oneRequest, patient } from './patient-call.ts';
@@ -19,20 +20,28 @@ const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must b
 
 type QueueOf = (caller: Caller) => LockQueue;
 
-export function lockMethods(port: NodePort, maxRequestBytes: number): [string, ConversationMethod][] {
+export function lockMethods(
+  port: NodePort,
+  maxRequestBytes: number,
+  sharing: FairSharing,
+): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const queueOf: QueueOf = (caller) => new LockQueue(port, caller, maxRequestBytes);
   return [
     [
       '/v3lockpb.Lock/Lock',
-      patient({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, caller, signal) => {
-        const { key } = await queueOf(caller).enter({ name, lease }, signal);
-        return { header: headers.now(), key };
-      }),
+      patient(
+        sharing,
+        { request: lock.LockRequest, response: lock.LockResponse },
+        async ({ name, lease }, caller, call) => {
+          const { key } = await queueOf(caller).enter({ name, lease }, call.signal, call.onWait);
+          return { header: headers.now(), key };
+        },
+      ),
     ],
     [
       '/v3lockpb.Lock/Unlock',
-      patient({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, caller) => {
+      patient(sharing, { request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, caller) => {
         const value = pb.DeleteRangeRequest.fromPartial({ key });
         await queueOf(caller).txn({
           compare: [],
@@ -42,18 +51,19 @@ export function lockMethods(port: NodePort, maxRequestBytes: number): [string, C
         return { header: headers.now() };
       }),
     ],
-    ...electionMethods(headers, queueOf),
+    ...electionMethods(headers, queueOf, sharing),
   ];
 }
 
-function electionMethods(headers: Headers, queueOf: QueueOf): [string, ConversationMethod][] {
+function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharing): [string, ConversationMethod][] {
   return [
     [
       '/v3electionpb.Election/Campaign',
       patient(
+        sharing,
         { request: election.CampaignRequest, response: election.CampaignResponse },
-        async ({ name, lease, value }, caller, signal) => {
-          const place = await queueOf(caller).enter({ name, lease, value }, signal);
+        async ({ name, lease, value }, caller, call) => {
+          const place = await queueOf(caller).enter({ name, lease, value }, call.signal, call.onWait);
           const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
           return { header: headers.now(), leader };
         },
@@ -62,6 +72,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
     [
       '/v3electionpb.Election/Proclaim',
       patient(
+        sharing,
         { request: election.ProclaimRequest, response: election.ProclaimResponse },
         async ({ leader, value }, caller) => {
           const { key, rev, lease } = leader ?? fail(LEADER_MISSING);
@@ -72,19 +83,27 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
     ],
     [
       '/v3electionpb.Election/Leader',
-      patient({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, caller) => {
-        await queueOf(caller).catchUp();
-        const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
-        return { header: headers.now(), kv };
-      }),
+      patient(
+        sharing,
+        { request: election.LeaderRequest, response: election.LeaderResponse },
+        async ({ name }, caller) => {
+          await queueOf(caller).catchUp();
+          const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
+          return { header: headers.now(), kv };
+        },
+      ),
     ],
     [
       '/v3electionpb.Election/Resign',
-      patient({ request: election.ResignRequest, response: election.ResignResponse }, async ({ leader }, caller) => {
-        const { key, rev } = leader ?? fail(LEADER_MISSING);
-        await queueOf(caller).leave({ key, createRevision: rev });
-        return { header: headers.now() };
-      }),
+      patient(
+        sharing,
+        { request: election.ResignRequest, response: election.ResignResponse },
+        async ({ leader }, caller) => {
+          const { key, rev } = leader ?? fail(LEADER_MISSING);
+          await queueOf(caller).leave({ key, createRevision: rev });
+          return { header: headers.now() };
+        },
+      ),
     ],
     ['/v3electionpb.Election/Observe', (speaker) => observation(speaker, headers, queueOf)],
   ];

@@ -2,25 +2,43 @@
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import type { Caller } from './caller.ts';
+import type { FairSharing } from './fair-sharing.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { MalformedRequestError } from './grpc-frame.ts';
 
 /** A waiting call keeps its request, and the keys and ranges that are made from it. */
 const COPIES = 4;
 
-/** `signal` aborts when the client is gone. */
+interface PatientCall {
+  /** Aborts when the client is gone. */
+  readonly signal: AbortSignal;
+  /** Call it before waiting for another client, so that other requests can run meanwhile. */
+  readonly onWait: () => void;
+}
+
+/** `answer` runs when it is the client's turn. */
 export function patient<Request, Response>(
+  sharing: Pick<FairSharing, 'takeSeats'>,
   codecs: {
     readonly request: { decode(bytes: Uint8Array): Request };
     readonly response: { encode(message: Response, writer: BinaryWriter): BinaryWriter };
   },
-  answer: (request: Request, caller: Caller, signal: AbortSignal) => Promise<Response>,
+  answer: (request: Request, caller: Caller, call: PatientCall) => Promise<Response>,
 ): ConversationMethod {
   return (speaker): Conversation => {
     const gone = new AbortController();
+    const answerInTurn = async (request: Request, requestBytes: number) => {
+      const release = await sharing.takeSeats(speaker.counted, requestBytes);
+      try {
+        gone.signal.throwIfAborted();
+        return await answer(request, speaker.caller, { signal: gone.signal, onWait: release });
+      } finally {
+        release();
+      }
+    };
     return {
       ...oneRequest(speaker, (bytes) => {
-        answer(codecs.request.decode(bytes), speaker.caller, gone.signal).then(
+        answerInTurn(codecs.request.decode(bytes), bytes.length).then(
           (response) => {
             speaker.say(encodeMessage(codecs.response, response));
             speaker.end();

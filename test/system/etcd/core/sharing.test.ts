@@ -91,6 +91,34 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     disk.resolve();
     await Promise.all(flood);
   });
+
+  test.for([
+    ['lock/lock', 'lock/unlock'],
+    ['election/campaign', 'election/resign'],
+  ] as const)('calls of %s are queued, but occupy no seat while they wait for the holder', async ([enter, leave]) => {
+    const { node, sharing, leaky, tidy } = await serve();
+    const { header: _, ...held } = await tidy.must(enter, { name: key }, { way });
+    const propose = node.propose.bind(node);
+    const disk = Promise.withResolvers<void>();
+    node.propose = (...args) => disk.promise.then(() => propose(...args));
+    const flood = Array.from({ length: 40 }, async () => {
+      const { header: _, ...place } = await leaky.must(enter, { name: key }, { way });
+      await leaky.must(leave, place, { way });
+    });
+    await until('the queue', () => sharing.queuedRequests === 8);
+    disk.resolve();
+    await until('all waiters', () => node.machine.keyCount === 41);
+    await tidy.must(leave, held, { way });
+    await Promise.all(flood);
+  });
+
+  test('a limit applies to every call of the Lock and Election services', async () => {
+    const { sharing, leaky } = await serve();
+    sharing.limits.set(block);
+    const elections = ['campaign', 'proclaim', 'leader', 'observe', 'resign'].map((call) => `election/${call}`);
+    const paths = ['lock/lock', 'lock/unlock', ...elections];
+    expect(await Promise.all(paths.map((path) => leaky.call(path, {}, { way })))).toEqual(paths.map(() => refused));
+  });
 });
 
 test('a limit on a user spares another user of the same connection', async () => {
