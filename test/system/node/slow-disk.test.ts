@@ -23,17 +23,27 @@ async function eventsOf(node: TestNode): Promise<string[]> {
 test('a leader whose disk is slow hands over, says why, and leadership stays where it went', async () => {
   cluster = await createTestCluster(3);
   const slowWhile = new Map(cluster.nodes.map((node) => [node, canBeSlow(node, SLOWER_BY_MS)]));
-  const leader = await cluster.begin();
-  const others = cluster.nodes.filter((node) => node !== leader);
-  const writers = others.map((node) => cluster.write(node, `through-${node.member.name}`));
+  await cluster.begin();
+  const writers = cluster.nodes.map((node) => cluster.write(node, `through-${node.member.name}`));
   await until('first writes', () => writers.every(({ acknowledged }) => acknowledged.size > 20));
-  expect(await eventsOf(leader)).toEqual([]);
 
-  closeSync(openSync(slowWhile.get(leader) as string, 'w'));
-  const startedMs = performance.now();
-  await until('another leader', () => cluster.leader(others));
-  measured('from a slow disk to the next leader', performance.now() - startedMs, 'ms');
-  expect(await eventsOf(leader)).toEqual([expect.stringMatching(/disk/)]);
+  // On a busy machine, an election can replace the leader before it hands over. Then the next leader gets the slow disk.
+  const { leader, reasons } = await until('a hand-over', async () => {
+    const leader = await cluster.leader();
+    const earlier = await eventsOf(leader);
+    closeSync(openSync(slowWhile.get(leader) as string, 'w'));
+    const startedMs = performance.now();
+    await cluster.leader(cluster.nodes.filter((node) => node !== leader));
+    const tookMs = performance.now() - startedMs;
+    const reasons = (await eventsOf(leader)).slice(earlier.length);
+    if (reasons.length === 0) {
+      rmSync(slowWhile.get(leader) as string);
+      return null;
+    }
+    measured('from a slow disk to the next leader', tookMs, 'ms');
+    return { leader, reasons };
+  });
+  expect(reasons).toEqual([expect.stringMatching(/disk/)]);
   // Leadership may move for other reasons on a busy machine, but not back to the slow disk.
   const endMs = performance.now() + WATCHED_MS;
   await until(

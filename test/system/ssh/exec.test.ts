@@ -1,8 +1,20 @@
 /** Commands, channels and uploads, the same against OpenSSH's sshd and the embedded hosts, and with either transport. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { scriptFromStdin, sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import type { HostConnection } from '../../../electron/engine/hosts/ssh/connection.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
@@ -17,6 +29,10 @@ import {
   startOpenSsh,
   withSystemSsh,
 } from '../../fixtures/ssh/places.ts';
+
+const PRINT = 'echo line';
+/** Uses 12 ticks of CPU time, however long that takes. */
+const COMPUTE = '(while read -r stat < /proc/self/stat; set -- $stat; shift 13; [ $(($1 + $2)) -lt 12 ]; do :; done)';
 
 const servers = [
   { name: 'the embedded hosts', start: startEmbedded, here: true },
@@ -86,18 +102,52 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     expect((await connection.exec(sh`echo still`)).stdout).toBe('still\n');
   });
 
-  it('waits for a script as long as it prints or computes, and gives up one that does neither', async () => {
-    const run = (stdin: string) => connection.exec(scriptFromStdin, { stdin, patienceMs: 4000 });
-    const ends = await Promise.allSettled([
-      run('for line in 1 2 3 4 5; do sleep 1; echo $line; done'),
-      run('(timeout 5 sha256sum /dev/zero; echo hashed) | cat'),
-      run('sleep 50'),
-    ]);
-    expect(ends).toMatchObject([
-      { value: { stdout: '1\n2\n3\n4\n5\n' } },
-      { value: { stdout: 'hashed\n' } },
-      { reason: { kind: 'outcomeUnknown', problem: 'the command printed nothing and was not seen to work for 4 s' } },
-    ]);
+  describe('a script with 4 s of patience', () => {
+    /** The test advances the clock, because a busy host needs any time to compute and to report its use of the CPU. */
+    async function runForSixSeconds(eachSecond: string) {
+      const folder = mkdtempSync(join(place.folder, 'patience-'));
+      await connection.exec(sh`mkfifo ${folder}/next`);
+      const next = openSync(join(folder, 'next'), 'r+');
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+      const stdoutTo = new PassThrough();
+      const stdin = `cd '${folder}'; (echo; while read -r n; do ${eachSecond}; : > $n; done) < next | cat`;
+      const ended = Promise.allSettled([connection.exec(scriptFromStdin, { stdin, stdoutTo, patienceMs: 4000 })]);
+      let isOver = false;
+      void ended.then(() => (isOver = true));
+      const measurements = vi.spyOn(connection, 'exec');
+      onTestFinished(() => {
+        measurements.mockRestore();
+        vi.useRealTimers();
+      });
+      await once(stdoutTo, 'data');
+      for (const second of [1, 2, 3, 4, 5, 6]) {
+        const printed = eachSecond === PRINT ? once(stdoutTo, 'data') : Promise.resolve();
+        writeSync(next, `${second}\n`);
+        await printed;
+        await eventually('the step of the script', () => existsSync(join(folder, `${second}`)));
+        await vi.advanceTimersByTimeAsync(1000);
+        await Promise.allSettled(measurements.mock.results.map(({ value }) => value as Promise<unknown>));
+        if (isOver) break;
+      }
+      closeSync(next);
+      return (await ended)[0];
+    }
+
+    it.each([
+      ['prints', PRINT],
+      ['computes', COMPUTE],
+    ])('is waited for as long as it %s', async (_, eachSecond) => {
+      expect(await runForSixSeconds(eachSecond)).toMatchObject({ value: { exitCode: 0 } });
+    });
+
+    it('is given up if it does neither', async () => {
+      expect(await runForSixSeconds(':')).toMatchObject({
+        reason: {
+          kind: 'outcomeUnknown',
+          problem: expect.stringContaining('the command printed nothing and was not seen to work for 4 s') as string,
+        },
+      });
+    });
   });
 
   it('stops waiting when the caller does', async () => {
