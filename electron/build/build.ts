@@ -24,6 +24,7 @@ import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { withLoader } from './node-program.ts';
 import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
 import { collectNotices, formatNotices } from './notices/notices.ts';
+import { plainFields } from './plain-fields.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
@@ -86,6 +87,7 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
 const nodeProgram: BuildOptions = {
   ...cjs('cluster-node/main/cli.ts', 'dist/node/synod-node.cjs'),
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
+  plugins: [refuseTestCode(root), plainFields],
   // The loader runs it as a script, which has only `require`.
   supported: { 'dynamic-import': false },
 };

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { withPlainFields } from './plain-fields.ts';
+
+it('renames private members, but no text that looks like one', () => {
+  const source = (sign: string) => `// 5 µs ≤ 🕐, see this.#count
+    class Counter {
+      ${sign}count: number = 0;
+      ${sign}label() { return 'this.#count' + /#count/.source + this.${sign}count++; }
+      label(other?: Counter) { return other?.${sign}label(); }
+    }`;
+  expect(withPlainFields(source('#'), 'counter.ts')).toBe(source('$'));
+});
+
+it.each([
+  'class Refusal extends Error { #token = 1; }',
+  'const Refusal = class extends Error { #token = 1; };',
+  'class Brand { #mark = 1; static is(value: object) { return #mark in value; } }',
+])('leaves %s unchanged', (source) => {
+  expect(withPlainFields(source, 'kept.ts')).toBe(source);
+});
