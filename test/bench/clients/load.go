@@ -45,6 +45,7 @@ var works = map[string]func(count int){
 	"list":        list,
 	"first-list":  firstList,
 	"beside-list": besideList,
+	"create-more": create,
 	"single":      smallPuts(1),
 	"puts-16":     smallPuts(16),
 	"puts-64":     smallPuts(64),

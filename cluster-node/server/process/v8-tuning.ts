@@ -1,0 +1,46 @@
+/** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- provisioned` and `clients`. */
+import { executionAsyncResource } from 'node:async_hooks';
+import { setFlagsFromString } from 'node:v8';
+import { keepCompiled } from './compiled-code.ts';
+
+/**
+ * V8's quick compiler (Maglev) starts early, so that a node that has just started, or has just begun to lead, soon runs
+ * compiled code. This is set after the start, because compiling code that runs only once does not pay. The expensive
+ * compiler (TurboFan) keeps its default: delaying it speeds up the first seconds of load, but slows the minutes after them.
+ */
+const COMPILE_THRESHOLDS = ['--invocation-count-for-maglev=100', '--minimum-invocations-after-ic-update=100'];
+/**
+ * Runs a full collection when heap and buffers together have grown to four times the heap. By default V8 often allows
+ * much less growth. A node's heap is small compared with what passes through its buffers, so under load V8 would
+ * collect twice a second.
+ */
+const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
+/**
+ * Frees the buffers of past requests after 16 MiB instead of 64. The C library keeps as much as they ever took. Set at
+ * run time, this leaves the size of the young generation as it is.
+ */
+const EARLY_FREEING = '--scavenger-max-new-space-capacity-mb=4';
+/** Once a flag has changed, V8 rejects the code that Node brings compiled. So the log's thread should have loaded by then. */
+const LOADED_AFTER_MS = 1000;
+
+/**
+ * Holds one entry of the `process.nextTick` queue. If a full collection finds none, V8 discards their hidden class, and
+ * then builds every later entry on a slow path. Each socket write creates such an entry.
+ */
+const retainedTicks: object[] = [];
+
+/** Call this when the process starts. */
+export function tuneHeap(): void {
+  process.nextTick(() => retainedTicks.push(executionAsyncResource()));
+  setTimeout(() => setFlags([RARE_FULL_COLLECTIONS, EARLY_FREEING]), LOADED_AFTER_MS).unref();
+}
+
+/** Call this when the node has started. */
+export function tuneCompilers(): void {
+  setFlags(COMPILE_THRESHOLDS);
+}
+
+function setFlags(flags: readonly string[]): void {
+  void keepCompiled();
+  for (const flag of flags) setFlagsFromString(flag);
+}
