@@ -20,7 +20,7 @@ const of = (words: object, after: boolean | null, changes: Partial<Consequence> 
 it('is red and says so when an action stops all writes', () => {
   expect(of(stop, true)).toBe('Stop node-2 (primary)');
   expect(of(stop, false)).toBe('Stop node-2 and all writes (dangerSolid)');
-  expect(of(stop, null)).toBe('Stop node-2 and perhaps all writes (dangerSolid)');
+  expect(of(stop, null)).toBe('Stop node-2 and possibly all writes (dangerSolid)');
   expect(of(cut, true)).toBe('Cut the links (faultSolid)');
   expect(of(cut, false)).toBe('Cut the links and stop all writes (dangerSolid)');
   const backSoon = { expectedUnavailabilityMs: 1800 };

@@ -17,7 +17,7 @@ export function buttonOf(consequence: Consequence, kind: Action['kind']): Action
   // A button that deletes data need not mention writes.
   if (loss === null || tone === 'danger') return { run, look: looks[tone] };
   const verb = kind === 'nodeStop' ? '' : 'stop ';
-  return { run: `${run} and ${loss.isCertain ? '' : 'perhaps '}${verb}${loss.what}`, look: 'dangerSolid' };
+  return { run: `${run} and ${loss.isCertain ? '' : 'possibly '}${verb}${loss.what}`, look: 'dangerSolid' };
 }
 
 interface WriteLoss {

@@ -30,7 +30,7 @@ function ActionDialogOf({ action }: { action: Action }) {
     <ChangeDialog
       onClose={() => requestedAction.set(null)}
       cluster={{ clusterId: action.clusterId, clusterName: name }}
-      title="What this would do"
+      title="Preview of the action"
       verb="Run"
       testId="preview-run"
       asksWhy

@@ -141,7 +141,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
   const losses = shown?.losses ?? [];
-  const ofLosses = losses.length > 0 && { label: 'Accept what clients or data lose', hint: losses.join(' ') };
+  const ofLosses = losses.length > 0 && { label: 'Accept these losses for clients or data', hint: losses.join(' ') };
   const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses] }, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
@@ -221,7 +221,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
       {...frame}
       onClose={stop ?? onClose}
       size={terms.size}
-      note={stop ? 'This stops if you close or reload the window.' : isPending ? CONTINUES : terms.note}
+      note={stop ? 'The operation stops if you close or reload the window.' : isPending ? CONTINUES : terms.note}
       aboveButtons={isPossible && consent.fields}
       buttons={[
         hasLeftForm ? back : props.formButton && { disabled: isPending, ...props.formButton, isAside: true },
@@ -253,7 +253,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
           !hasLeftForm && !stop && props.children
         )}
         {asked.isBusy && (
-          <Busy className="justify-center py-8">{preview?.busy ?? 'Checking. Nothing is changed…'}</Busy>
+          <Busy className="justify-center py-8">{preview?.busy ?? 'Checking without making changes…'}</Busy>
         )}
         <FailureNote failure={asked.error} />
         {sending.error === null && wayOut}
@@ -265,7 +265,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   );
 }
 
-const CONTINUES = 'This continues if you close the dialog.';
+const CONTINUES = 'The operation continues if you close the dialog.';
 const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
 
 const operationIdOf = (result: unknown) => (result as { operationId?: string } | undefined)?.operationId ?? null;
@@ -332,7 +332,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
 function WhyField(field: ReturnType<typeof useField>) {
   return (
     <TextField
-      label="Reason (optional, kept in the audit)"
+      label="Reason (optional, saved in the audit log)"
       placeholder="ticket 4711"
       maxLength={500}
       className="max-w-md"

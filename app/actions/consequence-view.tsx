@@ -50,7 +50,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
             <span className="inline-flex items-center gap-1.5">
               <Swatch memberSlot={leader.memberSlot} />
               {leader.name}
-              {props.cluster?.leader?.nodeId === leader.nodeId && <span className="text-faint">as now</span>}
+              {props.cluster?.leader?.nodeId === leader.nodeId && <span className="text-faint">unchanged</span>}
             </span>
           )}
         </Fact>
@@ -59,7 +59,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
             <span className="font-medium text-ok">resume</span>
           ) : consequence.expectedUnavailabilityMs === null ? (
             <span className="font-medium text-bad">
-              {consequence.undo === null ? 'for ever' : 'as long as this lasts'}
+              {consequence.undo === null ? 'permanently' : 'as long as this lasts'}
             </span>
           ) : consequence.expectedUnavailabilityMs === 0 ? (
             'not at all'

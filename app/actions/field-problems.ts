@@ -11,5 +11,7 @@ export function folderProblem(folder: string): string | null {
 
 export function portProblem(port: string): string | null {
   if (port === '') return null;
-  return /^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535 ? null : 'a port is a number from 1 to 65535';
+  return /^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535
+    ? null
+    : 'the port must be a number from 1 to 65535';
 }

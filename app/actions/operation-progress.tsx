@@ -136,11 +136,7 @@ function groupByHost(steps: readonly OperationStep[]): { host: string | null; st
 
 /** `operation` null: the engine has not reported it yet. */
 export function StartedOperation({ operation }: { operation: Operation | null }) {
-  return operation === null ? (
-    <Busy>Started. Waiting for its progress…</Busy>
-  ) : (
-    <OperationProgress operation={operation} />
-  );
+  return operation === null ? <Busy>Started. Waiting for progress…</Busy> : <OperationProgress operation={operation} />;
 }
 
 const looks = {

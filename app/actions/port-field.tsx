@@ -33,13 +33,13 @@ export function NodePortFields(props: {
   return (
     <div className="grid max-w-xs grid-cols-2 gap-3">
       <PortField
-        label="Port between nodes"
+        label="Peer port"
         placeholder={placeholder}
         value={ports.peerPort}
         onChange={(peerPort) => onChange({ peerPort })}
       />
       <PortField
-        label="Port for clients"
+        label="Client port"
         placeholder={placeholder}
         value={ports.clientPort}
         onChange={(clientPort) => onChange({ clientPort })}

@@ -103,7 +103,7 @@ function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }
   if (resolutionMs <= 1000 || toUnixMs - fromUnixMs > FEW_SAMPLES * resolutionMs) return null;
   return (
     <p className="px-3.5 pb-1 text-xs text-dim">
-      At this age, the history has one sample per {formatDuration(resolutionMs)}. Zoom out to see more samples.
+      For data this old, the history has one sample per {formatDuration(resolutionMs)}. Zoom out to see more samples.
     </p>
   );
 }

@@ -28,7 +28,7 @@ export function GoToTime(props: {
         aria-label={props.label}
         aria-invalid={problem !== null}
         placeholder="Go to time"
-        title="Such as 14:02, yesterday 14:02, 2026-01-31 14:02 UTC or -1h30m"
+        title="For example, 14:02, yesterday 14:02, 2026-01-31 14:02 UTC or -1h30m"
         autoComplete="off"
         value={text}
         onChange={(event) => {

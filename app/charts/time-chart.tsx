@@ -70,7 +70,7 @@ const Enlarge = memo(function Enlarge({ spec }: { spec: ChartSpec }) {
   const [isOpen, setIsOpen] = useState(false);
   const controls = useContext(ControlsContext);
   const whole = useMemo(() => ({ ...spec, showsSpikes: true }), [spec]);
-  const label = `Open ${spec.title} large`;
+  const label = `Enlarge ${spec.title}`;
   return (
     <>
       <Button

@@ -58,7 +58,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
       <span className="name truncate font-medium text-dim">{line.identifier ?? lane?.name ?? line.sourceId}</span>
       {line.leftOut > 0 ? (
         <span className="col-span-2 truncate font-medium text-warn">
-          ⋯ {plural(line.leftOut, 'line')} left out: too many to show
+          ⋯ {plural(line.leftOut, 'line')} omitted: too many to show
         </span>
       ) : (
         <>

@@ -84,7 +84,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
           </p>
         ) : (
           <JournalList
-            label={`Lines of ${name}`}
+            label={`Log lines of ${name}`}
             lines={shown}
             lanes={byId}
             isFollowing={held === null}
@@ -156,7 +156,7 @@ function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, L
     .map((line) => {
       const name = lanes.get(line.sourceId)?.name ?? line.sourceId;
       const who = line.identifier === null ? name : `${name} ${line.identifier}`;
-      const said = line.leftOut > 0 ? `(${line.leftOut} lines left out)` : line.line;
+      const said = line.leftOut > 0 ? `(${line.leftOut} lines omitted)` : line.line;
       return `${new Date(line.atUnixMs).toISOString()} ${who} ${said}\n`;
     })
     .join('');

@@ -63,13 +63,13 @@ export function SilentSources({
     return problem === null && at !== null && now - at < SILENT_AFTER_MS ? [] : [{ ...lane, at, problem }];
   });
   return (
-    <ul aria-label="Not answering" className="grid gap-1 empty:hidden" data-testid="journal-silent">
+    <ul aria-label="Not responding" className="grid gap-1 empty:hidden" data-testid="journal-silent">
       {silent.map(({ sourceId, name, at, problem }) => (
         <li key={sourceId} className="flex gap-2 rounded-md bg-warnwash px-2.5 py-1.5 text-xs">
           <TriangleAlert aria-hidden className="mt-px size-3.5 shrink-0 text-warn" />
           <span className="min-w-0 break-words">
             <b className="font-semibold">{name}</b>{' '}
-            {at === null ? 'has not answered yet' : `last answered ${formatAge(now - at)} ago`}: its new lines are
+            {at === null ? 'has not responded yet' : `last responded ${formatAge(now - at)} ago`}: its new lines are
             missing here. <span className="text-dim">{problem}</span>
           </span>
         </li>

@@ -8,7 +8,7 @@ export function NodeStateMark({ state: { condition, trouble, isWaiting } }: { st
   if (isWaiting)
     return (
       <span className="inline-flex items-center gap-1.5 align-middle text-dim">
-        <Hourglass aria-hidden className="size-3.5" /> waits for a quorum
+        <Hourglass aria-hidden className="size-3.5" /> waiting for a quorum
       </span>
     );
   if (trouble === null) return <NodeCondition condition={condition} />;

@@ -21,10 +21,10 @@ export function ConnectionNotice() {
       <Unplug aria-hidden className="size-4 shrink-0 text-bad" />
       <p>
         <b className="font-semibold">
-          {link.state === 'silent' ? 'The engine does not answer.' : 'The connection to the engine is lost.'}
+          {link.state === 'silent' ? 'The engine does not respond.' : 'The connection to the engine is lost.'}
         </b>{' '}
         <span className="text-dim">
-          {knownAt === null ? 'There is no data yet. ' : `Showing the state of ${formatClock(knownAt)}. `}
+          {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}
           The current state of the clusters is unknown.
         </span>
       </p>

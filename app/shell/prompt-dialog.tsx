@@ -63,11 +63,11 @@ export function Prompts() {
 function Waiting({ hosts, onAnswer }: { hosts: readonly string[]; onAnswer: () => void }) {
   return createPortal(
     <aside
-      aria-label="Waiting questions"
+      aria-label="Pending prompts"
       className="fixed right-4 bottom-12 z-60 flex items-center gap-3 rounded-lg border border-warn/50 bg-panel px-3 py-2 shadow-xl shadow-black/30"
     >
       <KeyRound aria-hidden className="size-4 text-warn" />
-      {plural(hosts.length, 'host')} wait{hosts.length === 1 && 's'} for an answer: {hosts.join(', ')}
+      {plural(hosts.length, 'host')} {hosts.length === 1 ? 'is' : 'are'} waiting for an answer: {hosts.join(', ')}
       <Button size="sm" onClick={onAnswer}>
         Answer…
       </Button>
@@ -117,7 +117,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
         {alike.length > 0 && (
           <CheckField
             label={`Use the same answer for ${alike.map(({ host }) => host).join(', ')}`}
-            hint="They are also asking. A wrong password counts as a failed login on each host."
+            hint="These hosts are also waiting for an answer. A wrong password counts as a failed login on each host."
             checked={forAll}
             onChange={setForAll}
           />

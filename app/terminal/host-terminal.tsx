@@ -52,9 +52,7 @@ function Shell({ hostId, onAgain, onClose }: { hostId: string; onAgain: () => vo
       {state.kind === 'ended' && (
         <div className="flex items-center gap-3 border-t border-line px-3 py-2">
           {state.failure === null ? (
-            <p className="text-dim">
-              The shell has ended{state.exitCode === null ? '' : ` with exit code ${state.exitCode}`}.
-            </p>
+            <p className="text-dim">The shell exited{state.exitCode === null ? '' : ` with code ${state.exitCode}`}.</p>
           ) : (
             <FailureNote failure={state.failure} className="flex-1" />
           )}

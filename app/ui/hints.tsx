@@ -11,7 +11,7 @@ type Hint = readonly [text: string, place?: Place];
 const PLAN: Hint = ['The plan is under', 'settings'];
 const EXPORT: Hint = ['“Export the CA key” is under', 'access'];
 const CERTIFICATES: Hint = ['Certificates are replaced under', 'access'];
-const STORE: Hint = ['“Store and encryption” is under', 'backups'];
+const STORE: Hint = ['“Destination and encryption” is under', 'backups'];
 const MEMBERS: Hint = ['Nodes are added, replaced, moved and removed under', 'nodes'];
 
 /** Remedies without an entry are easy to find from the engine's sentence. */
@@ -27,43 +27,46 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   showChanges: ['“Changes” is under', 'data'],
   destroyCluster: ['“Destroy” is under', 'settings'],
   restoreInPlace: ['“Restore in place” is under', 'backups'],
-  undoRestore: ['To go back, see “Data set aside” under', 'backups'],
+  undoRestore: ['To roll back, see “Data set aside” under', 'backups'],
   addNode: MEMBERS,
   removeNode: MEMBERS,
   replaceNode: MEMBERS,
   replaceWithOtherPorts: MEMBERS,
   moveNode: MEMBERS,
   startNode: ['Nodes are started with “Actions” under', 'nodes'],
-  unwatchPorts: ['To stop watching paths that are closed on purpose, go to', 'nodes'],
+  unwatchPorts: ['To stop monitoring paths that are closed on purpose, go to', 'nodes'],
   endMaintenance: ['“End maintenance” is on', 'host'],
   checkHosts: ['“Check hosts” is under', 'fleet'],
   forgetHost: ['“Remove from the fleet” is on', 'hostSetup'],
   recoverCluster: ["“Recover” is in the cluster's status, and under", 'backups'],
-  adoptCluster: ['“Take over a cluster from its hosts” is in the menu of', 'fleet'],
+  adoptCluster: ['“Adopt a cluster from its hosts” is in the menu under', 'fleet'],
   exportKeys: EXPORT,
   saveKeys: EXPORT,
-  importKeys: ['“Import keys from another console” is in the menu of', 'fleet'],
+  importKeys: ['“Import keys from another console” is in the menu under', 'fleet'],
   rotateCertificates: CERTIFICATES,
   replaceAuthority: CERTIFICATES,
   replaceLostAuthority: CERTIFICATES,
   continueAuthority: CERTIFICATES,
   finishAuthority: CERTIFICATES,
-  importCa: ['“Company CAs” is in the menu of', 'fleet'],
+  importCa: ['“Company CAs” is in the menu under', 'fleet'],
   useCa: CERTIFICATES,
   useOwnCa: CERTIFICATES,
   replaceRoot: CERTIFICATES,
   removeLab: ['In this window, the lab is called the trial cluster.'],
-  backUpFromNode: ['To take what one node knows, choose it as the “Content” of a backup under', 'backups'],
+  backUpFromNode: [
+    'To back up the local data of one node, choose that node as the “Content” of a backup under',
+    'backups',
+  ],
   scheduleBackups: ['“Turn on” is under', 'backups'],
   giveS3Ca: STORE,
   giveS3Login: STORE,
   setProxy: ['The proxy is under', 'settings'],
-  setPrometheus: ['The address is set at a terminal: `synod history prometheus URL`'],
+  setPrometheus: ['Set the address on the command line: `synod history prometheus URL`'],
 };
 const withoutCluster: typeof hints = {
   ...hints,
-  giveS3Ca: ['“Own CA” is below the login.'],
-  giveS3Login: ['“Temporary login” takes the session token.'],
+  giveS3Ca: ['Enter the CA under “Custom CA”, below the credentials.'],
+  giveS3Login: ['Enter the session token under “Temporary credentials”.'],
 };
 
 /** One line for each hint. */
@@ -94,7 +97,7 @@ function linkTo(place: Place, { cluster, host }: Remedy): [name: string, route: 
   if (place === 'fleet') return ['Fleet', { screen: 'fleet' }];
   if (place === 'host') return ["the host's page", host ? { screen: 'host', hostId: host, tab: 'overview' } : null];
   if (place === 'hostSetup')
-    return ["the host's tab Setup", host ? { screen: 'host', hostId: host, tab: 'setup' } : null];
+    return ["the host's Setup tab", host ? { screen: 'host', hostId: host, tab: 'setup' } : null];
   const shown = parseRoute(globalThis.location?.hash ?? '');
   const clusterId = cluster ?? ('clusterId' in shown ? shown.clusterId : undefined);
   return [tabNames[place].join(' › '), clusterId ? { screen: 'cluster', clusterId, tab: place } : null];

@@ -10,7 +10,7 @@ export function KeyFigureRow(props: {
   knownAtUnixMs?: number | null;
   children: ReactNode;
 }) {
-  const { label = 'Figures', isCurrent, knownAtUnixMs = null, children } = props;
+  const { label = 'Metrics', isCurrent, knownAtUnixMs = null, children } = props;
   const figures = (
     <dl
       aria-label={isCurrent ? label : `${label}, last known`}

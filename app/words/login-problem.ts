@@ -9,22 +9,26 @@ interface LoginProblem {
 }
 
 const problems: Partial<Record<Failure['kind'], LoginProblem>> = {
-  authFailed: { word: 'login refused', sentence: 'It refused the login.', takesSecret: true },
-  passphraseNeeded: { word: 'passphrase needed', sentence: 'Its key file needs a passphrase.', takesSecret: true },
-  keyFileUnreadable: { word: 'key file unusable', sentence: 'Its key file cannot be used.', takesSecret: false },
+  authFailed: { word: 'login refused', sentence: 'The host refused the login.', takesSecret: true },
+  passphraseNeeded: { word: 'passphrase needed', sentence: 'The key file needs a passphrase.', takesSecret: true },
+  keyFileUnreadable: { word: 'key file unusable', sentence: 'The key file cannot be used.', takesSecret: false },
   badConfiguration: {
-    word: 'SSH configuration wrong',
-    sentence: 'Its SSH configuration cannot be used.',
+    word: 'SSH configuration invalid',
+    sentence: 'The SSH configuration cannot be used.',
     takesSecret: false,
   },
   noSshClient: {
     word: 'ssh missing',
-    sentence: "It needs this computer's ssh, which cannot be used.",
+    sentence: "The host needs this computer's ssh, which cannot be used.",
     takesSecret: false,
   },
 };
 
 export function loginProblemOf(failure: Pick<Failure, 'kind'> | null): LoginProblem {
-  const other = { word: 'login unusable', sentence: 'It accepts the login, but runs no command.', takesSecret: false };
+  const other = {
+    word: 'login unusable',
+    sentence: 'The host accepts the login, but does not run commands.',
+    takesSecret: false,
+  };
   return problems[failure?.kind ?? 'authFailed'] ?? other;
 }

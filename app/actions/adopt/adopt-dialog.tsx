@@ -31,9 +31,9 @@ export function AdoptDialog(props: {
     <ChangeDialog
       onClose={props.onClose}
       size="lg"
-      title="Take over a cluster"
-      description="The cluster's hosts keep a signed record of it. Neither searching nor taking over changes anything on a host."
-      verb="Take over this record"
+      title="Adopt a cluster"
+      description="The cluster's hosts keep a signed record of it. Neither searching nor adopting changes anything on a host."
+      verb="Adopt this record"
       testId="adopt-run"
       order={hostIds.length === 0 ? null : order}
       preview={{
@@ -59,13 +59,13 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       </p>
       {added.length > 0 && (
         <p>
-          Added to the fleet: {added.join(', ')}. Confirm their host keys there, then take the cluster over again to get
+          Added to the fleet: {added.join(', ')}. Confirm their host keys there, then adopt the cluster again to get
           their certificates.
         </p>
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The CA key is not on this console. You can watch, restart, fail over and destroy the cluster. For everything
+          The CA key is not on this console. You can monitor, restart, fail over and destroy the cluster. For everything
           else, export the keys on the other console and import them here.
         </p>
       )}
@@ -97,7 +97,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
     <div className="grid gap-3">
       <fieldset disabled={props.isFixed}>
         <legend className="mb-1 text-xs font-medium text-dim">
-          Hosts to ask. One host with a node is enough; its record names the others.
+          Hosts to search. One host with a node is enough; its record lists the other hosts.
         </legend>
         <div className="max-h-56 overflow-y-auto rounded-lg border border-line">
           {hosts.map((host) => (
@@ -122,14 +122,14 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
         {!props.isFixed && (
           <TextField
             label="Cluster"
-            placeholder="the only one"
-            hint="name or id, if the hosts have several clusters"
+            placeholder="detected automatically"
+            hint="name or ID, if the hosts have several clusters"
             value={fields.cluster}
             onChange={(event) => onChange({ ...fields, cluster: event.target.value })}
           />
         )}
         <TextField
-          label="Fingerprint of its CA"
+          label="CA fingerprint"
           placeholder="SHA256:…"
           hint="The other console shows it when it exports keys. If you leave this empty, Synod trusts the fingerprint that the hosts report."
           value={fields.authority}
@@ -142,8 +142,8 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
 
 const standings: Record<Adoption['standing'], string> = {
   new: 'new to this console',
-  behind: 'changed by another console since this one last read it',
-  same: 'already known to this console; nothing to take over',
+  behind: 'changed by another console since this console last read it',
+  same: 'already known to this console; nothing to adopt',
 };
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
 const stateTones = { seen: 'text-ok', absent: 'text-bad', unknown: 'text-unknown' };
@@ -157,12 +157,12 @@ const memberColumns: Columns<Adoption['members'][number], ReactNode> = {
 function AdoptionView({ found }: { found: Adoption }) {
   const { lastOperation: last } = found;
   return (
-    <section aria-label="Cluster to take over" className="grid gap-3" data-testid="adoption">
+    <section aria-label="Cluster to adopt" className="grid gap-3" data-testid="adoption">
       {!found.isAuthorityKnown && found.standing !== 'same' && (
         <Sentences
           tone="warning"
           items={[
-            'This console does not know the CA yet. Compare the fingerprint with the other console before you take over.',
+            'This console does not know the CA yet. Compare the fingerprint with the other console before you adopt the cluster.',
           ]}
         />
       )}
@@ -180,10 +180,10 @@ function AdoptionView({ found }: { found: Adoption }) {
           <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
           <span className="text-dim">{found.isAuthorityKnown ? 'known here' : 'first seen here'}</span>
         </Fact>
-        <Fact term="its key">
+        <Fact term="CA key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: until you import it, you can only watch, restart, fail over and destroy'}
+            : 'not on this console: until you import it, you can only monitor, restart, fail over and destroy'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

@@ -56,7 +56,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
               <td className="pr-3 whitespace-nowrap text-dim">{command.host}</td>
               <td className="w-full pr-3 [overflow-wrap:anywhere]">{command.command}</td>
               <td className="pr-3 whitespace-nowrap text-dim">
-                {command.exitCode === null ? 'end unknown' : `exit ${command.exitCode}`}
+                {command.exitCode === null ? 'exit code unknown' : `exit ${command.exitCode}`}
               </td>
               <td className="text-right whitespace-nowrap text-faint">{formatDuration(command.tookMs)}</td>
             </tr>

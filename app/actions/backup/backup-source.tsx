@@ -41,7 +41,7 @@ export function SourcePicker({ source }: { source: BackupSource }) {
     <>
       <div>
         <Segmented
-          label="Where the backup is"
+          label="Backup location"
           value={where}
           onChange={setWhere}
           options={[
@@ -64,9 +64,12 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
   const { listing } = place;
   return (
     <>
-      <PlaceFields place={place} verb="List its backups" />
+      <PlaceFields place={place} verb="List backups" />
       {listing.isSuccess && (
-        <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Backups there">
+        <ul
+          className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg"
+          aria-label="Backups at this location"
+        >
           {listing.data.backups.map(({ path, clusterName, createdAtUnixMs, revision, fileBytes, isEncrypted }) => (
             <Line
               key={path}
@@ -78,7 +81,7 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
               {clusterName}, {formatDateTime(createdAtUnixMs)}
             </Line>
           ))}
-          {listing.data.backups.length === 0 && <li className="px-3 py-1.5 text-faint">There is none.</li>}
+          {listing.data.backups.length === 0 && <li className="px-3 py-1.5 text-faint">No backups found.</li>}
         </ul>
       )}
     </>
@@ -103,7 +106,7 @@ export function OfferKey({ source }: { source: BackupSource }) {
   if (source.isEncrypted || source.path !== source.picked?.from) return null;
   return (
     <Button size="sm" className="justify-self-start" onClick={() => source.setHasKey(true)}>
-      It is encrypted with age…
+      The backup is encrypted with age…
     </Button>
   );
 }

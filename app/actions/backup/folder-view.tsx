@@ -34,7 +34,7 @@ export function FolderView(props: {
   const { shown, failure, open } = props.folder;
   const { onPick } = props;
   if (shown === null)
-    return failure === null ? <p className="text-dim">Reading the folder…</p> : <FailureNote failure={failure} />;
+    return failure === null ? <p className="text-dim">Reading the directory…</p> : <FailureNote failure={failure} />;
   const within = (name: string) => pathIn(shown.folder, name);
   return (
     <div className="grid gap-2">
@@ -45,7 +45,7 @@ export function FolderView(props: {
       <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label={`In ${shown.folder}`}>
         {shown.parent !== null && (
           <Line icon={CornerLeftUp} onClick={() => open(shown.parent ?? '/')}>
-            one folder up
+            parent directory
           </Line>
         )}
         {shown.folders.map((name) => (
@@ -65,7 +65,7 @@ export function FolderView(props: {
           </Line>
         ))}
         {shown.folders.length + shown.backups.length === 0 && (
-          <li className="px-3 py-1.5 text-faint">This folder has no subfolders or backups.</li>
+          <li className="px-3 py-1.5 text-faint">This directory has no subdirectories or backups.</li>
         )}
       </ul>
     </div>

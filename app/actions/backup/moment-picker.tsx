@@ -21,7 +21,7 @@ export type RestoreKind = 'backup' | 'moment';
 export function KindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
   const options = [
     { value: 'backup', label: 'A backup' },
-    { value: 'moment', label: 'A moment' },
+    { value: 'moment', label: 'A point in time' },
   ] as const;
   return (
     <div>
@@ -39,7 +39,7 @@ export function MomentPicker({ source }: { source: MomentSource }) {
     return (
       <div className="grid gap-2 py-4">
         <div className="flex items-center gap-3">
-          <Busy className="flex-1">Nothing is changed yet: {progress?.text ?? 'beginning'}…</Busy>
+          <Busy className="flex-1">Nothing has been changed yet: {progress?.text ?? 'starting'}…</Busy>
           <Button size="sm" onClick={source.reset}>
             Stop
           </Button>
@@ -55,14 +55,14 @@ export function MomentPicker({ source }: { source: MomentSource }) {
     <>
       {stores.length > 0 && (
         <SelectField
-          label="Store"
+          label="Backup destination"
           value={ownerId}
           onChange={(event) => source.setOwnerId(event.target.value)}
-          options={[...stores, { value: OTHER_PLACE, label: 'Another place…' }]}
+          options={[...stores, { value: OTHER_PLACE, label: 'Another location…' }]}
         />
       )}
-      {ownerId === OTHER_PLACE && <PlaceFields place={place} verb="List its periods" />}
-      {own.isLoading && <Busy>Asking the store…</Busy>}
+      {ownerId === OTHER_PLACE && <PlaceFields place={place} verb="List periods" />}
+      {own.isLoading && <Busy>Reading the backup destination…</Busy>}
       <FailureNote failure={own.error} />
       {found !== undefined && <Periods found={found} source={source} />}
       {(found !== undefined || ownerId !== OTHER_PLACE) && <TargetForm source={source} />}
@@ -101,7 +101,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
-            None was found. The log follows the backups only while changes are recorded.
+            No periods found. Log archiving works only while changes are recorded.
           </li>
         )}
       </ul>
@@ -123,7 +123,9 @@ function TargetForm({ source }: { source: MomentSource }) {
     found?.backups.some((one) => one.isEncrypted && one.clusterId === (cluster ?? one.clusterId)) ||
     (replay.error !== null && failureOf(replay.error).kind === 'identityNeeded');
   const timeHint =
-    target?.kind === 'time' ? `That is ${formatMoment(target.atUnixMs)}.` : 'Such as 14:02:30, yesterday 23:00 or 10m';
+    target?.kind === 'time'
+      ? `That is ${formatMoment(target.atUnixMs)}.`
+      : 'For example, 14:02:30, yesterday 23:00 or 10m';
   return (
     <form
       className="grid gap-3"
@@ -134,13 +136,13 @@ function TargetForm({ source }: { source: MomentSource }) {
     >
       <div>
         <Segmented
-          label="How the moment is given"
+          label="How to specify the point in time"
           value={kind}
           onChange={(next) => setTyped({ kind: next, text: '' })}
           options={[
             { value: 'time', label: 'By time' },
             { value: 'revision', label: 'By revision' },
-            { value: 'latest', label: 'The latest' },
+            { value: 'latest', label: 'Latest' },
           ]}
         />
       </div>
@@ -148,7 +150,9 @@ function TargetForm({ source }: { source: MomentSource }) {
         <TextField
           label={kind === 'time' ? 'Time' : 'Revision'}
           className="max-w-md"
-          hint={kind === 'time' ? timeHint : 'The last one to keep. To take a change back, give the one before it.'}
+          hint={
+            kind === 'time' ? timeHint : 'The last revision to keep. To revert a change, enter the revision before it.'
+          }
           problem={typeof read === 'string' ? read : null}
           value={text}
           onChange={(event) => setTyped({ kind, text: event.target.value })}
@@ -163,7 +167,7 @@ function TargetForm({ source }: { source: MomentSource }) {
         disabled={target === null}
         data-testid="moment-replay"
       >
-        Show that moment
+        Show this point in time
       </Button>
     </form>
   );
@@ -208,7 +212,7 @@ export function ChosenMoment({ source: { replayed, reset } }: { source: MomentSo
         {clusterName} at {formatMoment(createdAtUnixMs)}, revision {formatCount(revision)}
       </span>
       <Button size="sm" onClick={reset}>
-        Select another moment
+        Select another point in time
       </Button>
     </p>
   );

@@ -22,8 +22,8 @@ export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace
   return (
     <>
       <TextField
-        label="Place"
-        hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, HOST:/FOLDER for a host of the fleet, or a folder on this computer"
+        label="Location"
+        hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, HOST:/DIRECTORY for a host in the fleet, or a directory on this computer"
         value={location}
         onChange={(event) => setLocation(event.target.value)}
       />
@@ -34,7 +34,7 @@ export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace
         disabled={!isWhole || listing.isPending}
         onClick={() => listing.mutate({ location: location.trim(), ...(isS3 && { login: loginOf(typed) }) })}
       >
-        {listing.isPending ? 'Looking…' : verb}
+        {listing.isPending ? 'Searching…' : verb}
       </Button>
       <FailureNote failure={listing.error} />
     </>
@@ -44,9 +44,9 @@ export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace
 export function IdentityField({ value, onChange }: { value: string; onChange: (identity: string) => void }) {
   return (
     <TextField
-      label="Secret key of age"
+      label="Secret key (age)"
       type="password"
-      hint="It begins with AGE-SECRET-KEY-. It is not kept, and no host gets it."
+      hint="The key starts with AGE-SECRET-KEY-. It is not stored or sent to any host."
       value={value}
       onChange={(event) => onChange(event.target.value)}
     />

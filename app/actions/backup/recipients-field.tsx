@@ -11,8 +11,8 @@ export function RecipientsField({ value, onChange }: { value: string; onChange: 
     <TextField
       label="Encrypt to"
       placeholder="not encrypted"
-      hint="Public keys of age, from age-keygen. Without one of their secret keys, nobody can restore the backup."
-      problem={recipientsIn(value) === null ? 'give public keys of age, which begin with "age1"' : null}
+      hint="Public keys created with age-keygen. The backup cannot be restored without one of the matching secret keys."
+      problem={recipientsIn(value) === null ? 'enter age public keys, which start with "age1"' : null}
       value={value}
       onChange={(event) => onChange(event.target.value)}
     />

@@ -40,11 +40,16 @@ export function S3Fields(props: {
         <TextField label="Secret key" type="password" hint={props.secretHint} {...field('secretKey')} />
         <TextField label="Region" placeholder="automatic" {...field('region')} />
       </div>
-      <Fold title="Temporary login">
-        <TextField label="Session token" type="password" hint="Synod does not renew it." {...field('sessionToken')} />
+      <Fold title="Temporary credentials">
+        <TextField
+          label="Session token"
+          type="password"
+          hint="Synod does not renew the token."
+          {...field('sessionToken')}
+        />
       </Fold>
-      <Fold title="Own CA" startsOpen={typed.ca !== ''}>
-        <AreaField label="Certificates, as PEM" style={{ height: '6rem' }} {...field('ca')} />
+      <Fold title="Custom CA" startsOpen={typed.ca !== ''}>
+        <AreaField label="Certificates (PEM)" style={{ height: '6rem' }} {...field('ca')} />
       </Fold>
       {props.isForUploads && (
         <Fold title="Server-side encryption" startsOpen={Boolean(typed.sse)}>

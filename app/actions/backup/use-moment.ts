@@ -25,11 +25,11 @@ export function targetIn({ kind, text }: Typed, nowUnixMs: number): RestoreTarge
   if (text.trim() === '') return null;
   if (kind === 'revision') {
     const digits = text.replaceAll(/[\s,]/g, '');
-    return /^[1-9]\d{0,15}$/.test(digits) ? { kind, revision: Number(digits) } : 'give a whole number';
+    return /^[1-9]\d{0,15}$/.test(digits) ? { kind, revision: Number(digits) } : 'enter a whole number';
   }
   const atUnixMs = readTime(text, { nowUnixMs, timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
   if (typeof atUnixMs !== 'number') return atUnixMs.message;
-  return atUnixMs > nowUnixMs ? 'that is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
+  return atUnixMs > nowUnixMs ? 'this time is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
 }
 
 /** `into`: the cluster whose data is replaced. `unfinished`: the revision of its restore that is to be continued. */

@@ -19,7 +19,7 @@ function originOf(content: BackupContent): Line[] {
   if ('format' in content) {
     const { format, revision, auth } = content;
     const lines: Line[] = [
-      ['format', `${format === 'etcd' ? "etcd's" : "Synod's"} snapshot, without a cluster name or a timestamp`],
+      ['format', `${format === 'etcd' ? 'etcd' : 'Synod'} snapshot, without a cluster name or a timestamp`],
       ['up to', `revision ${formatCount(revision)}`],
     ];
     if (auth === null) return lines;
@@ -31,11 +31,11 @@ function originOf(content: BackupContent): Line[] {
     const made =
       replayed.revisionAtUnixMs === null
         ? 'its time is not recorded'
-        : `made at ${formatMoment(replayed.revisionAtUnixMs)}`;
+        : `written at ${formatMoment(replayed.revisionAtUnixMs)}`;
     return [
       ['cluster', `${clusterName} (${clusterId})`],
       ['up to', `revision ${formatCount(revision)}, ${made}`],
-      ['from', `${replayed.backup} and ${plural(replayed.pieces, 'piece')} of log`],
+      ['from', `${replayed.backup} and ${plural(replayed.pieces, 'archived segment')}`],
       ...(replayed.doubts.length === 0 ? [] : [['note', replayed.doubts.join(' ')] as const]),
     ];
   }
@@ -65,7 +65,7 @@ export function VerifiedView({ verified }: { verified: UseQueryResult<BackupCont
       <p className="flex items-center gap-2 font-medium">
         <CircleCheck aria-hidden className="size-4 text-ok" />{' '}
         {'replayed' in manifest
-          ? 'The moment was reached, and all checksums match.'
+          ? 'The log was replayed to the requested point in time, and all checksums match.'
           : 'The backup is complete. Its SHA-256 matches.'}
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">

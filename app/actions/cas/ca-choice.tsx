@@ -26,16 +26,16 @@ export function CaChoice({ value, onChange, canKeep = false }: Props) {
   return (
     <div>
       <SelectField
-        label="Who signs the certificates that nodes show to clients"
+        label="CA that signs the certificates that nodes present to clients"
         value={value === null ? OWN : (value ?? '')}
         options={[
-          ...(canKeep ? [{ value: '', label: 'As before' }] : []),
+          ...(canKeep ? [{ value: '', label: 'Unchanged' }] : []),
           { value: OWN, label: "The cluster's own CA" },
           ...kept,
         ]}
         onChange={({ target }) => onChange(target.value === OWN ? null : target.value || undefined)}
       />
-      <p className="mt-1 text-xs text-faint">Intermediates are added under “Company CAs” in the menu of the fleet.</p>
+      <p className="mt-1 text-xs text-faint">Add intermediate CAs under “Company CAs” in the Fleet menu.</p>
       <FailureNote failure={error} className="mt-2" />
     </div>
   );

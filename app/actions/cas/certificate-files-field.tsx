@@ -15,8 +15,8 @@ export function CertificateFilesField({ onChange, ...field }: Props) {
   const [problem, setProblem] = useState<string | null>(null);
   const choose = async (files: readonly File[]) => {
     const large = files.find(({ size }) => size > CERTIFICATE_FILE_BYTES);
-    const tooMany = files.length > CLIENT_CAS_AT_MOST ? `choose ${CLIENT_CAS_AT_MOST} files at most` : null;
-    const wrong = large === undefined ? tooMany : `${large.name} is too large for a file of certificates`;
+    const tooMany = files.length > CLIENT_CAS_AT_MOST ? `choose at most ${CLIENT_CAS_AT_MOST} files` : null;
+    const wrong = large === undefined ? tooMany : `${large.name} is too large for a certificate file`;
     setProblem(wrong);
     const read = async (file: File) => certificateFileText(new Uint8Array(await file.arrayBuffer()));
     onChange(wrong === null ? await Promise.all(files.map(read)) : []);

@@ -51,8 +51,8 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
     <ChangeDialog
       onClose={onClose}
       size="lg"
-      title={cluster === null ? 'Open a cluster file' : `The file of ${cluster.name}`}
-      description="It describes hosts, addresses, labels and settings, and holds no secrets. The plan shows the way there."
+      title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
+      description="The file describes hosts, addresses, labels and settings, and contains no secrets. The plan shows the changes needed to match it."
       verb="Apply this plan"
       retry={PLAN_THE_REST}
       formButton={{
@@ -91,7 +91,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       />
       <AreaField
         label="Cluster file"
-        hint="Paths in it are on the computer where Synod runs, and begin with / or ~."
+        hint="Paths in the file refer to the computer where Synod runs, and must start with / or ~."
         className="[&_textarea]:h-[44vh]"
         placeholder={cluster === null ? EXAMPLE : ''}
         maxLength={MAX_CLUSTER_FILE_CHARACTERS}
@@ -109,7 +109,7 @@ const filePreview: Previewing<GivenFile, FilePlan> = {
   render: (plan) => <FilePlanView plan={plan} />,
   terms: (plan) => {
     const { newHosts, deletes, stopsWrites } = plan;
-    const frame = { title: `The plan of ${plan.name}`, size: 'xl' } as const;
+    const frame = { title: `Plan for ${plan.name}`, size: 'xl' } as const;
     if (hasNothingToDo(plan)) return { ...frame, mayRun: false };
     if (newHosts.length > 0) return { ...frame, verb: `Add ${plural(newHosts.length, 'host')} to the fleet` };
     const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
@@ -130,7 +130,7 @@ function FilePlanView({ plan }: { plan: FilePlan }) {
     <div className="grid gap-3" data-testid="file-plan">
       <Objections refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
       {refusals.length === 0 && hasNothingToDo(plan) && (
-        <p className="font-semibold">Nothing to do: {name} is as the file describes it.</p>
+        <p className="font-semibold">Nothing to do: {name} already matches the file.</p>
       )}
       {survived(plan).map((text) => (
         <p key={text} className="text-dim">

@@ -73,7 +73,7 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
         />
       )}
       {data && (
-        <Fold title="What the simulator assumes">
+        <Fold title="Simulator assumptions">
           <p className="text-xs text-dim">{limits.join(' ')}</p>
         </Fold>
       )}
@@ -114,7 +114,7 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: Vari
     else Object.assign(variant, change);
   }
   if (isFull)
-    return <p className="text-xs text-faint">{MAX_VARIANTS} variants are the most. Remove one to add another.</p>;
+    return <p className="text-xs text-faint">The limit is {MAX_VARIANTS} variants. Remove one to add another.</p>;
   return (
     <form
       className="grid grid-cols-[repeat(6,minmax(0,1fr))_auto] items-start gap-2"
@@ -130,7 +130,7 @@ function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: Vari
         <TextField
           key={key}
           label={label}
-          placeholder="as it is"
+          placeholder="unchanged"
           value={typed[key] ?? ''}
           problem={isTried ? problems.get(key) : null}
           onChange={({ target }) => setTyped({ ...typed, [key]: target.value })}

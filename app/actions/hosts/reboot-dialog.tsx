@@ -23,7 +23,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
   return (
     <ChangeDialog
       onClose={props.onClose}
-      title={children ? 'Reboot hosts one after another' : `Reboot ${names}`}
+      title={children ? 'Reboot hosts one at a time' : `Reboot ${names}`}
       verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
       look="danger"
       size={children ? 'lg' : 'md'}
@@ -42,12 +42,12 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
     >
       <p>
         Synod waits until it is safe, runs the command, reboots the host with everything on it, and waits until its
-        nodes have caught up. It stops at the first failure. To continue there, start it again with the same hosts and
-        command.
+        nodes have caught up. It stops at the first failure. To continue from that point, start the reboot again with
+        the same hosts and command.
       </p>
       {children}
       {hasOwn && (
-        <p className="text-bad">The hosts of the trial cluster are this computer. Synod does not reboot it.</p>
+        <p className="text-bad">The hosts of the trial cluster run on this computer, which Synod does not reboot.</p>
       )}
       <TextField
         label="Command before the reboot (optional, runs as root)"
@@ -56,12 +56,12 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         onChange={(event) => setCommand(event.target.value)}
       />
       <div className="grid grid-cols-2 gap-3">
-        <TextField label="Maintenance of a host" hint="also the limit of the command" {...turn.field} />
-        <TextField label="Longest wait" hint="for the maintenance lock, the boot and the nodes" {...wait.field} />
+        <TextField label="Maintenance time per host" hint="also the timeout for the command" {...turn.field} />
+        <TextField label="Maximum wait" hint="for the maintenance lock, the boot and the nodes" {...wait.field} />
       </div>
       <CheckField
         label="Allow a degraded cluster"
-        hint="Goes on while another node is down, if a quorum remains."
+        hint="Continues while another node is down, if a quorum remains."
         checked={allowsDegraded}
         onChange={setAllowsDegraded}
       />

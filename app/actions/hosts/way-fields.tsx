@@ -3,7 +3,7 @@ import { givenJumpsSchema } from '../../../electron/contract/login.ts';
 import { TextField } from '../../ui/field.tsx';
 
 export const transports = [
-  { value: 'builtin', label: "Synod's own SSH" },
+  { value: 'builtin', label: "Synod's built-in SSH client" },
   { value: 'openssh', label: "this computer's ssh, for certificates and hardware keys" },
 ];
 

@@ -9,7 +9,7 @@ const words: Record<MembersKind, { title: string; run: string; deletes: boolean 
   add: { title: 'Add a node to', run: 'Add the node', deletes: false },
   remove: { title: 'Remove a node from', run: 'Remove the node and its data', deletes: true },
   replace: { title: 'Replace a node of', run: 'Replace the node', deletes: true },
-  move: { title: 'Move a node of', run: 'Move its data', deletes: false },
+  move: { title: 'Move a node of', run: 'Move the data', deletes: false },
 };
 
 /** `nodeId`: the node that is selected at first. */

@@ -45,8 +45,8 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       {bringsNode(kind) && free.length === 0 && (
         <p className="rounded-lg border border-line bg-bg px-3 py-2.5 text-dim">
           {kind === 'replace' && fields.nodeId === ''
-            ? 'Every host of the fleet has a node of this cluster. Select the node to replace it on its own host.'
-            : 'Every host of the fleet has a node of this cluster. Add a host first.'}
+            ? 'Every host in the fleet already has a node of this cluster. Select the node to replace it on its own host.'
+            : 'Every host in the fleet already has a node of this cluster. Add a host first.'}
         </p>
       )}
       {bringsNode(kind) && free.length > 0 && (
@@ -62,17 +62,17 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       )}
       {kind === 'move' && <FolderField form={form} />}
       {bringsNode(kind) && (
-        <Fold title="Data folder and ports" testId="more-of-node">
+        <Fold title="Data directory and ports" testId="more-of-node">
           <div className="grid gap-3">
             <FolderField form={form} kept={form.fields.isStandardFolder ? undefined : oldFolder} />
             {oldFolder !== undefined && form.fields.folder === '' && (
               <CheckField
-                label={`Use the standard folder, not ${oldFolder}`}
+                label={`Use the default directory instead of ${oldFolder}`}
                 checked={form.fields.isStandardFolder}
                 onChange={(isStandardFolder) => form.set({ isStandardFolder })}
               />
             )}
-            <NodePortFields placeholder="as the other nodes" ports={form.fields} onChange={form.set} />
+            <NodePortFields placeholder="same as other nodes" ports={form.fields} onChange={form.set} />
           </div>
         </Fold>
       )}
@@ -91,9 +91,9 @@ function optionOf({ hostId, name, address, reachability }: HostView, more: strin
 function FolderField({ form: { kind, fields, set }, kept }: { form: MembersForm; kept?: string | undefined }) {
   return (
     <TextField
-      label={kind === 'move' ? 'New data folder' : 'Data folder'}
+      label={kind === 'move' ? 'New data directory' : 'Data directory'}
       placeholder={kept ?? 'default'}
-      hint="An absolute path. The folder must exist."
+      hint="An absolute path. The directory must exist."
       problem={folderProblem(fields.folder)}
       value={fields.folder}
       onChange={(event) => set({ folder: event.target.value })}

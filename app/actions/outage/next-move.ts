@@ -23,12 +23,12 @@ export interface NextMove {
 const MOST_WAYS = 2;
 /** What fits into a line of the smaller windows. */
 const MOST_CHARACTERS = 130;
-const TRIAL_DOWN = "The trial's hosts are not running. They stop when this computer restarts, but keep their data.";
+const TRIAL_DOWN = 'The trial hosts are not running. They stop when this computer restarts, but keep their data.';
 const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-all', recoverCluster: 'outage-recover' };
 
 export function nextMoveOf(cluster: ClusterView): NextMove {
   const { diagnoses = [], health, wayOut, change, hasLostMajority } = cluster;
-  if (isTrialDown(cluster)) return { cause: TRIAL_DOWN, nextStep: 'Start them.', ways: [], runbook: undefined };
+  if (isTrialDown(cluster)) return { cause: TRIAL_DOWN, nextStep: 'Start the hosts.', ways: [], runbook: undefined };
   const remedies = wayOut?.remedies ?? [];
   const isOfChange = wayOut?.isOfChange === true;
   const always: Remedy[] = [

@@ -21,7 +21,7 @@ export function RestartTrial({ cluster }: { cluster: ClusterView }) {
   return (
     <div className="grid gap-2">
       <Button needsEngine look="primary" size="sm" data-testid="restart-trial" onClick={start}>
-        <Play aria-hidden className="size-3.5" /> Start the trial's hosts
+        <Play aria-hidden className="size-3.5" /> Start the trial hosts
       </Button>
       <FailureNote failure={up.error} />
     </div>

@@ -32,7 +32,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
       onClose={() => requested.set(null)}
       size="lg"
       title={`Recover ${name}`}
-      description="For a majority that is lost for good. If the other nodes can come back, bring them back instead."
+      description="Use this when a majority of the nodes is permanently lost. If those nodes can be brought back, do that instead."
       verb="Recover"
       look="dangerSolid"
       confirm={{ name }}
@@ -40,10 +40,10 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
       order={{ clusterId, without }}
       preview={{
         ask: calls.recoveries.preview.call,
-        busy: 'Reading the disks. Nothing is changed…',
+        busy: 'Reading the disks without making changes…',
         terms: ({ title, losesAll }) => ({
           title,
-          accept: losesAll ? [{ label: 'Accept the loss of the present data' }] : [],
+          accept: losesAll ? [{ label: 'Accept the loss of the current data' }] : [],
         }),
         render: (found) => (
           <div className="grid gap-3" data-testid="recovery-preview">
@@ -53,7 +53,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
             {found.refusals.length === 0 && <InOrder runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
-                label="Go on with the disks alone if the state cannot be saved"
+                label="Continue with only the disks if the state cannot be saved"
                 checked={disksSuffice}
                 onChange={setDisksSuffice}
               />
@@ -98,7 +98,7 @@ function NodesLeft(props: {
           survives &&
           hasChoice && (
             <Button size="sm" onClick={() => onWithout([...without, nodeId])}>
-              Leave out
+              Exclude
             </Button>
           )
         )
@@ -109,8 +109,8 @@ function NodesLeft(props: {
 
 function AccountView({ account }: { account: LossAccount }) {
   return (
-    <section aria-label="Account of the loss">
-      <h3 className="mb-1 text-xs font-semibold text-dim">Account of the loss</h3>
+    <section aria-label="Data loss report">
+      <h3 className="mb-1 text-xs font-semibold text-dim">Data loss report</h3>
       <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1.5 rounded-lg border border-line bg-bg px-3 py-2">
         {account.entries.map(({ label, text, details }) => (
           <div key={label} className="contents">

@@ -9,7 +9,7 @@ import { PlanView } from './plan-view.tsx';
 
 export const planPreview: Previewing<ClusterRequest | { clusterId: string }, ClusterPlan> = {
   ask: calls.clusters.plan.call,
-  busy: 'Checking the hosts. Nothing is changed…',
+  busy: 'Checking the hosts without making changes…',
   render: (plan) => <PlanView plan={plan} />,
   terms: ({ hash, stopsWrites = false }) => ({
     size: 'xl',

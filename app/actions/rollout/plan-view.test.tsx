@@ -15,7 +15,7 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
     remedies: [{ kind: 'adoptCluster' }, { kind: 'applyPlan' }],
   };
   const html = renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />);
-  expect(html).toContain('is in the menu of');
+  expect(html).toContain('is in the menu under');
   expect(html).not.toContain('The plan is');
 });
 

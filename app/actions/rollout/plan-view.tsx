@@ -37,7 +37,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
           <span className="text-dim">
             {plan.changes > 0 &&
               plan.members.length < 3 &&
-              'With fewer than three nodes, writes stop while one restarts. '}
+              'With fewer than three nodes, writes stop while a node restarts. '}
             Plan <code className="font-mono text-xs">{plan.hash}</code>
           </span>
         </p>
@@ -45,7 +45,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
       {!isDone && <InOrder runs={plan.runs} />}
       {!isDone && (
         <div className="grid grid-cols-[250px_minmax(0,1fr)] items-start gap-3">
-          <fieldset className="grid gap-1" aria-label="Hosts of the plan">
+          <fieldset className="grid gap-1" aria-label="Hosts in the plan">
             {plan.members.map((member, index) => (
               <button
                 key={member.hostId}
@@ -155,7 +155,7 @@ function HostSteps({ host }: { host: HostPlan }) {
       )}
       {host.hints.map((hint) => (
         <p key={hint} className="text-xs text-dim">
-          Do this yourself: <code className="font-mono text-text">{hint}</code>
+          Do this manually: <code className="font-mono text-text">{hint}</code>
         </p>
       ))}
     </div>

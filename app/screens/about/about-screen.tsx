@@ -17,7 +17,7 @@ export function AboutScreen() {
       <header>
         <h1 className="text-xl font-semibold">About Synod</h1>
         <p className="text-dim">
-          A console for Paxos clusters over SSH. Each of its packages has these licences in the file {NOTICES_FILE}.
+          A console for Paxos clusters over SSH. Every Synod package includes these licences in the file {NOTICES_FILE}.
         </p>
       </header>
       {isError && <p role="alert">The licences could not be loaded. Reload the page while Synod is running.</p>}
@@ -26,7 +26,7 @@ export function AboutScreen() {
           <Card title="Version and licence">
             <NoticeRow notice={data.own} />
           </Card>
-          <Card title="Software and fonts that come with it">
+          <Card title="Bundled software and fonts">
             {data.others.map((notice) => (
               <NoticeRow key={`${notice.name} ${notice.version}`} notice={notice} />
             ))}

@@ -25,7 +25,9 @@ export function AuditScreen() {
       <header className="flex items-start gap-4">
         <div>
           <h1 className="text-xl font-semibold">Audit</h1>
-          <p className="text-dim">All operations of this console, newest first. The audit is kept on this computer.</p>
+          <p className="text-dim">
+            All operations of this console, newest first. The audit log is stored on this computer.
+          </p>
         </div>
         <div className="ml-auto">
           <ExportMenu wanted={wanted} />
@@ -39,7 +41,7 @@ export function AuditScreen() {
         }}
       />
       <FailureNote failure={failure} />
-      {last === null && failure === null && <Busy className="justify-center py-10">Loading the audit…</Busy>}
+      {last === null && failure === null && <Busy className="justify-center py-10">Loading the audit log…</Busy>}
       {last?.length === 0 && (
         <div className="py-10 text-center text-dim">
           {isNarrowed ? 'No entry matches the filter.' : 'There are no entries yet.'}

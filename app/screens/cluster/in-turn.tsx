@@ -34,7 +34,9 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
             )}
             <Swatch memberSlot={node.memberSlot} />
             {node.name}
-            {node.nodeId === leader?.nodeId && <span className="text-xs text-faint">leader, hands over first</span>}
+            {node.nodeId === leader?.nodeId && (
+              <span className="text-xs text-faint">leader, transfers leadership first</span>
+            )}
           </li>
         ))}
       </ol>

@@ -36,7 +36,7 @@ export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLi
   const { condition, trouble } = state;
   const role =
     trouble !== null && trouble.word !== condition && (condition === 'leader' || condition === 'follower') && condition;
-  const note = [role, standings[node.standing], node.isVouchedFor && 'works, say its peers']
+  const note = [role, standings[node.standing], node.isVouchedFor && 'up according to peers']
     .filter(Boolean)
     .join(' · ');
   return (

@@ -40,10 +40,10 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           setFiles([]);
         }}
         title={`Remove ${removed}`}
-        description="Clusters under this CA keep their copy."
+        description="Clusters that use this CA keep their copy."
         verb="Remove"
         look="danger"
-        confirm={{ name: removed, that: 'its key is deleted' }}
+        confirm={{ name: removed, that: 'its key will be deleted' }}
         order={{ name: removed }}
         run={(order) => calls.cas.remove.call(order).then(() => refresh(calls.cas.list))}
       />
@@ -52,7 +52,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
     <ChangeDialog
       onClose={onClose}
       title="Company CAs"
-      description="An intermediate of your company signs the certificates that nodes show to clients, so clients need only the company's root. Choose it when you create a cluster, or replace its certificates."
+      description="Your company's intermediate CA signs the certificates that nodes present to clients, so clients need only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
       verb={way === 'import' ? 'Import' : 'Save the request'}
       closeLabel="Close"
       mayRun={way === 'request' || files.length > 0}
@@ -61,7 +61,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
       isDone={() => false}
     >
       <FailureNote failure={error} />
-      {data?.length === 0 && <p className="text-dim">This console keeps no intermediate yet.</p>}
+      {data?.length === 0 && <p className="text-dim">This console has no intermediate CA yet.</p>}
       <ul data-testid="kept-cas" className="empty:hidden">
         {data?.map(({ name, signed }) => (
           <li key={name} className="flex items-center gap-3 border-line py-2 not-first:border-t">
@@ -69,7 +69,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
               <h3 className="font-medium">{name}</h3>
               <p className="text-xs text-dim [overflow-wrap:anywhere]">
                 {signed === null
-                  ? 'Its request waits for an answer. Import that under the same name.'
+                  ? 'The signing request is pending. Import the signed certificate under the same name.'
                   : `${signed.subject}, under ${signed.root}, until ${formatDate(signed.untilUnixMs)}`}
               </p>
             </div>
@@ -106,13 +106,13 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <CertificateFilesField
             multiple
             label="Files"
-            hint="Its certificate, all above it up to the root, and its key unless you saved a request. PEM, DER, PKCS #7 or Vault's JSON, in any order."
+            hint="The CA's certificate, its chain up to the root, and its key unless you saved a request. PEM, DER, PKCS #7 or Vault's JSON, in any order."
             onChange={setFiles}
           />
           <TextField
             label="Passphrase of the key, if it has one"
             type="password"
-            hint="The key is kept in the state folder, unencrypted."
+            hint="The key is stored unencrypted in the state directory."
             value={passphrase}
             onChange={(event) => setPassphrase(event.target.value)}
           />
@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="Such as O=Example, CN=Orders CA. Have the request signed as a subordinate CA. The key stays here."
+            hint="For example, O=Example, CN=Orders CA. Have the request signed as a subordinate CA. The key stays on this console."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

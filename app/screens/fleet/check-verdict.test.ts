@@ -15,13 +15,13 @@ it('calls hosts ready only if everything passed', () => {
     verdict: 'unknown',
     detail: 'Could not be checked: swap on db2.',
   });
-  expect(checked(['warn', 'warn'])).toMatchObject({ verdict: 'warn', detail: 'Worth a look: swap on all hosts.' });
+  expect(checked(['warn', 'warn'])).toMatchObject({ verdict: 'warn', detail: 'Warnings: swap on all hosts.' });
 });
 
 it('names what failed, also a connection', () => {
   expect(checked(['fail', 'warn', 'fail'], 'fail')).toMatchObject({
     verdict: 'fail',
-    detail: 'Mend first: swap on db1 and db3; 1 connection.',
+    detail: 'Fix first: swap on db1 and db3; 1 connection.',
   });
   expect(checked(['pass', 'pass'], 'fail').verdict).toBe('fail');
 });

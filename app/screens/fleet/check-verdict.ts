@@ -26,12 +26,12 @@ export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; hea
     return [...ofHosts, ...(length > 0 ? [plural(length, 'connection')] : [])].join('; ');
   };
   const [failed, warned, unknown] = [found('fail'), found('warn'), found('unknown')];
-  if (failed) return { verdict: 'fail', headline: 'Not ready for a cluster.', detail: `Mend first: ${failed}.` };
-  const notes = [warned && `Worth a look: ${warned}.`, unknown && `Could not be checked: ${unknown}.`].filter(Boolean);
+  if (failed) return { verdict: 'fail', headline: 'Not ready for a cluster.', detail: `Fix first: ${failed}.` };
+  const notes = [warned && `Warnings: ${warned}.`, unknown && `Could not be checked: ${unknown}.`].filter(Boolean);
   if (notes.length === 0) return { verdict: 'pass', headline: 'Ready for a cluster.', detail: 'Every check passed.' };
   return {
     verdict: warned ? 'warn' : 'unknown',
-    headline: 'Nothing found that stops a cluster.',
+    headline: 'No blocking problems found.',
     detail: notes.join(' '),
   };
 }

@@ -9,7 +9,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { useTryIt } from './use-try-it.ts';
 
 const TRIAL =
-  'Starts SSH hosts on loopback addresses, installs a node on each, and creates a cluster, with the same steps as on your own machines. Needs neither root nor containers. To remove it all, use the menu of the fleet.';
+  'Starts SSH hosts on loopback addresses, installs a node on each, and creates a cluster, with the same steps as on your own machines. Needs neither root nor containers. To remove the trial, use the Fleet menu.';
 
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
@@ -51,8 +51,8 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
         <Server aria-hidden className="size-7 text-dim" strokeWidth={1.6} />
         <h2 className="text-lg font-semibold">Use your own hosts</h2>
         <p className="text-dim">
-          Any Linux machines that you can reach over SSH. Synod checks them, shows a plan, and changes nothing before
-          you apply it.
+          Use any Linux machines that you can reach over SSH. Synod checks them, shows a plan, and changes nothing
+          before you apply it.
         </p>
         <ul className="grid gap-1 text-xs text-faint">
           <li>You confirm each host key. A changed key is refused.</li>

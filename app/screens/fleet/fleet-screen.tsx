@@ -151,7 +151,7 @@ function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choic
   return (
     <Menu
       trigger={
-        <Button size="icon" className="size-8" aria-label="More on the fleet" data-testid="fleet-menu">
+        <Button size="icon" className="size-8" aria-label="More actions for the fleet" data-testid="fleet-menu">
           <EllipsisVertical aria-hidden className="size-4" />
         </Button>
       }
@@ -159,7 +159,7 @@ function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choic
       <MenuItem {...item('importHosts')}>Import hosts from ~/.ssh/config or Ansible…</MenuItem>
       <MenuItem {...item('applyFile')}>Open a cluster file…</MenuItem>
       <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
-      <MenuItem {...item('adopt', !props.hasHosts)}>Take over a cluster from its hosts…</MenuItem>
+      <MenuItem {...item('adopt', !props.hasHosts)}>Adopt a cluster from its hosts…</MenuItem>
       <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>
       <MenuItem {...item('cas')}>Company CAs…</MenuItem>
       <MenuItem {...item('rebootHosts', !props.hasHosts)}>Reboot hosts…</MenuItem>

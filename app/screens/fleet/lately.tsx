@@ -25,7 +25,7 @@ function LatestIncidents() {
   const known = useStore(incidents).slice(0, MOST_INCIDENTS);
   return (
     <Card title="Latest incidents" aside="of clusters and hosts">
-      {known.length === 0 && <p className="text-dim">None is known.</p>}
+      {known.length === 0 && <p className="text-dim">No known incidents.</p>}
       {known.map((incident) => (
         <IncidentLink key={incident.incidentId} incident={incident} />
       ))}
@@ -49,7 +49,7 @@ function LatestChanges({ clusters }: { clusters: readonly ClusterView[] }) {
   const entries = data?.filter((entry) => (entry.endedAtUnixMs ?? entry.startedAtUnixMs) >= sinceUnixMs) ?? [];
   return (
     <Card title="Latest changes" aside="by this console">
-      {error !== null && <p className="text-dim">The audit cannot be read now.</p>}
+      {error !== null && <p className="text-dim">The audit log cannot be read now.</p>}
       {data !== undefined && entries.length === 0 && <p className="text-dim">None yet.</p>}
       {entries.length > 0 && <AuditTable entries={entries} withTarget />}
     </Card>

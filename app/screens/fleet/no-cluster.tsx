@@ -25,7 +25,7 @@ export function NoCluster(props: {
           number={1}
           title="Add hosts"
           isDone={isEnough}
-          text={`${free.length} of ${plural(hosts.length, 'host')} can be used. A cluster on three survives the loss of one.`}
+          text={`${free.length} of ${plural(hosts.length, 'host')} can be used. A cluster on three hosts survives the loss of one host.`}
         >
           <Button needsEngine look={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
             Add a host…
@@ -36,8 +36,8 @@ export function NoCluster(props: {
         </Step>
         <Step
           number={2}
-          title="Check them"
-          text="Disks, clocks, ports and the links between them. Nothing is installed."
+          title="Check the hosts"
+          text="Checks disks, clocks, ports and the links between the hosts. Nothing is installed."
         >
           <Button
             needsEngine

@@ -63,7 +63,7 @@ export function Conditions() {
           </dd>
         </dl>
       </Card>
-      <Card title="Figures" aside="fresh, last known, unknown">
+      <Card title="Metrics" aside="fresh, last known, unknown">
         <div className="flex flex-wrap items-center gap-x-6 gap-y-2">
           <Figure value="3.9" unit="ms" seen={{ atUnixMs: now, isCurrent: true }} />
           <span>

@@ -58,7 +58,7 @@ export function Controls() {
           <TextField label="Name" hint="Lower-case letters, digits and hyphens." defaultValue="orders-eu" />
           <TextField label="Name with a problem" problem="A cluster with this name exists." defaultValue="orders" />
           <TextField label="Disabled" disabled defaultValue="not now" />
-          <SelectField label="Place" options={[{ value: 'home', label: "The login's home" }]} />
+          <SelectField label="Installation mode" options={[{ value: 'home', label: 'Home' }]} />
           <CheckField label="Checked" hint="An explanation." checked={checked} onChange={setChecked} />
           <CheckField label="Disabled" hint="The reason." disabled checked={false} onChange={nothing} />
         </div>

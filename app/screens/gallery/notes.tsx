@@ -44,7 +44,7 @@ const operation: Operation = {
     step('Connect', 'succeeded'),
     step('Runtime', 'unchanged', 'already installed'),
     step('Certificates', 'failed', 'no space left'),
-    step('Start', 'unknown', 'its end is unknown'),
+    step('Start', 'unknown', 'its result is unknown'),
     step('Prove', 'skipped'),
   ],
 };
@@ -60,7 +60,7 @@ export function Notes() {
         <div className="grid gap-2">
           <Sentences
             tone="refusal"
-            items={['Without node-2 there is no quorum, so writes would stop.', 'node-3 does not answer.']}
+            items={['Without node-2 there is no quorum, so writes would stop.', 'node-3 does not respond.']}
           />
           <Sentences
             tone="warning"
@@ -72,7 +72,7 @@ export function Notes() {
         <OperationProgress operation={operation} />
       </Card>
       <Card title="Loading, empty, folded">
-        <Busy>Asking the hosts…</Busy>
+        <Busy>Querying the hosts…</Busy>
         <p className="py-6 text-center text-dim">There are no entries yet.</p>
         <Fold title="Files on each host">
           <p className="text-dim">Two files and a unit.</p>

@@ -57,13 +57,18 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
     >
       <p>
-        Its nodes hand leadership over and keep running. The host may then go down without an incident or alert. An
-        outage is still reported.
+        The nodes on this host transfer leadership and keep running. The host may then go down without an incident or
+        alert. An outage is still reported.
       </p>
       <p className="text-dim">
         This is refused if a cluster would lose its quorum, or has another host in maintenance.
       </p>
-      <TextField label="For" hint="such as 30m or 2h; then it ends by itself" className="max-w-md" {...field} />
+      <TextField
+        label="Duration"
+        hint="such as 30m or 2h; maintenance then ends automatically"
+        className="max-w-md"
+        {...field}
+      />
     </ChangeDialog>
   );
 }
@@ -79,10 +84,12 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       preview={stepsPreview}
       run={(order) => calls.maintenance.exit.call(order)}
     >
-      <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the maintenance lock.</p>
+      <p>
+        Synod waits up to a minute for the host's nodes to catch up. Then another host may take the maintenance lock.
+      </p>
       <CheckField
-        label="End it by force"
-        hint="Does not wait. A node that is not back is then reported."
+        label="Force maintenance to end"
+        hint="Does not wait. A node that has not recovered is then reported."
         checked={isForced}
         onChange={setIsForced}
       />

@@ -53,7 +53,7 @@ describe('the summary of a host', () => {
   });
 
   it('never shows old data as healthy', () => {
-    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not answer/);
+    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not respond/);
     expect(saidOf({ health: null })).toMatch(/^unknown: /);
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };
@@ -61,7 +61,7 @@ describe('the summary of a host', () => {
       /^unknown: .*its agent sends no data/,
     );
     expect(saidOf({ host: { name: 'db-1', reachability: gone, sampledAtUnixMs: null, lastKnown } })).toMatch(
-      /^unknown: .*been unreachable for 60 s\. Last answer at /,
+      /^unknown: .*been unreachable for 60 s\. Last response at /,
     );
   });
 

@@ -24,13 +24,13 @@ export interface Known {
 }
 
 export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): HostVerdict {
-  if (!engineReached) return unknown(`The engine does not answer.${lastHeard(host)}`);
+  if (!engineReached) return unknown(`The engine does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
-    return { level: 'unknown', answer: 'No node yet.', why: 'Synod watches the health of a host once it has a node.' };
+    return { level: 'unknown', answer: 'No node yet.', why: 'Synod monitors the health of a host once it has a node.' };
   if (state !== 'reachable') return unreached(host, nowUnixMs);
   if (health === null || health.level === 'unknown' || host.lastKnown !== null)
-    return unknown(`${host.name} answers, but its agent sends no data.${lastHeard(host)}`);
+    return unknown(`${host.name} responds, but its agent sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
   if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: untold(health) };
   const more = others.length === 0 ? '' : ` And ${plural(others.length, 'more finding')}.`;
@@ -57,7 +57,7 @@ function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
 
 function lastHeard({ sampledAtUnixMs, lastKnown }: Known['host']): string {
   const atUnixMs = sampledAtUnixMs ?? lastKnown?.atUnixMs ?? null;
-  return atUnixMs === null ? '' : ` Last answer at ${formatClock(atUnixMs)}.`;
+  return atUnixMs === null ? '' : ` Last response at ${formatClock(atUnixMs)}.`;
 }
 
 function unknown(why: string): HostVerdict {

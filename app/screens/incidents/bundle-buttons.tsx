@@ -59,17 +59,17 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           progress={<Busy>Collecting from the hosts…</Busy>}
           renderResult={(missing) => (
             <>
-              <output>The bundle was created. It is missing{missing.length === 0 ? ' nothing.' : ':'}</output>
+              <output>The bundle was created. {missing.length === 0 ? 'Nothing is missing.' : 'It is missing:'}</output>
               <Missing texts={missing} />
             </>
           )}
         >
           <p className="text-dim">
-            It contains metrics, recordings, logs, actions, notes, the plan, configurations and a report on each data
-            folder. Private keys, tokens, passwords and stored values are excluded.
+            The bundle contains metrics, flight records, logs, actions, notes, the plan, configurations and a report on
+            each data directory. Private keys, tokens, passwords and stored values are excluded.
           </p>
           <CheckField
-            label="Include names of keys"
+            label="Include key names"
             hint="Keys that operators changed through Synod, and the prefixes that clients used."
             checked={keyNames}
             onChange={setKeyNames}

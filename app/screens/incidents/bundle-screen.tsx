@@ -28,7 +28,7 @@ export default function BundleScreen() {
         <h1 className="text-xl font-semibold">Bundle{opened.kind === 'open' && ` of ${opened.bundle.outline.name}`}</h1>
         <OpenBundleButton />
       </header>
-      {opened.kind === 'none' && <p className="text-dim">No bundle is open. Drop one on this window.</p>}
+      {opened.kind === 'none' && <p className="text-dim">No bundle is open. Drop a bundle file on this window.</p>}
       {opened.kind === 'reading' && <p className="text-dim">Reading…</p>}
       {opened.kind === 'refused' && (
         <p role="alert" className="rounded-md bg-badwash px-3.5 py-2.5">
@@ -76,11 +76,11 @@ function About({ bundle }: { bundle: Bundle }) {
   return (
     <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
       <p className="text-dim">
-        <b className="font-semibold text-text">Read-only.</b> It covers{' '}
+        <b className="font-semibold text-text">Read-only.</b> This bundle covers{' '}
         <a className="text-accent underline" href={addressOfPeriod(bundle)}>
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
         </a>{' '}
-        and was made at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} names of keys.
+        and was created at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} key names.
         {bundle.replaceAddresses && ' Addresses are replaced.'}
       </p>
       {bundle.missing.length > 0 && (
@@ -88,7 +88,7 @@ function About({ bundle }: { bundle: Bundle }) {
           <Missing texts={bundle.missing} />
         </Fold>
       )}
-      <Fold title="Versions, plan, configurations, data folders and recordings">
+      <Fold title="Versions, plan, configurations, data directories and flight records">
         <div className="pl-4">
           {bundle.attachments.map((one) => (
             <Fold key={one.name} title={one.name}>

@@ -18,7 +18,7 @@ const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
 export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
   return (
-    <Card title="Cause" aside={isOfBundle && 'times in its texts are in UTC'} testId="cause">
+    <Card title="Cause" aside={isOfBundle && 'times in the text are in UTC'} testId="cause">
       <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
     </Card>
   );
@@ -43,8 +43,8 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
       <p data-testid="cause-sentence">
         {report && main ? `${capitalized(main.text)}.` : sentence}
-        {alike.length > 0 && main?.nodeIds.length === 1 && ` Likewise on ${plural(alike.length, 'more node')}.`}
-        {more > 0 && ` The evidence has ${plural(more, 'further cause')}.`}
+        {alike.length > 0 && main?.nodeIds.length === 1 && ` The same applies to ${plural(alike.length, 'more node')}.`}
+        {more > 0 && ` The evidence lists ${plural(more, 'further cause')}.`}
       </p>
       {main && <NextStep finding={main} clusterId={clusterId} />}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
@@ -61,7 +61,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
                 <p className="text-dim">
                   <b className="font-medium text-text">{cause.title}:</b> {cause.text}
                   {cause.explains === false &&
-                    (cause.isConsequence ? ' (the fault did this)' : ' (in the period, but not the reason)')}
+                    (cause.isConsequence ? ' (caused by the fault)' : ' (in the period, but not the cause)')}
                 </p>
                 <EvidenceLinks evidence={cause.evidence} />
                 {advised.has(cause) && <NextStep finding={cause} clusterId={clusterId} />}

@@ -47,14 +47,14 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
   return (
     <>
       <Button needsEngine onClick={() => setAsked({ incidentId: incidentIn(period) })}>
-        <FlaskConical aria-hidden className="size-4" /> Make a drill
+        <FlaskConical aria-hidden className="size-4" /> Create a drill
       </Button>
       <Dialog
         open={asked !== null}
         onClose={() => setAsked(null)}
         size="xl"
-        title="Make a drill"
-        description="It imitates the causes of this period. The simulator tries it with other settings; no host is touched."
+        title="Create a drill"
+        description="The drill imitates the causes found in this period. The simulator runs it with other settings; no host is affected."
         buttons={[
           text !== null && {
             label: 'Save as a file',
@@ -65,7 +65,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
       >
         <div className="grid gap-3" data-testid="imitation">
           <FailureNote failure={error} />
-          {isFetching && <Busy>Reading the recordings…</Busy>}
+          {isFetching && <Busy>Reading the flight records…</Busy>}
           {data && (
             <>
               {text === null && <p className="font-semibold">This period has no cause that a drill can imitate.</p>}

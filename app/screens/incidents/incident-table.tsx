@@ -17,7 +17,7 @@ import { addressOfPeriod } from './address.ts';
 
 const columns = [
   ['when', 'w-44 pl-3.5'],
-  ['how long', 'w-32'],
+  ['duration', 'w-32'],
   'incident',
   ['effect on clients', 'w-[22%]'],
   ['cause', 'w-[22%]'],
@@ -38,7 +38,9 @@ export function IncidentTable(props: TableProps) {
   return (
     <section aria-label="Incidents" className="surface overflow-hidden" data-testid="incident-list">
       {props.incidents.length === 0 ? (
-        <p className="px-3.5 py-3 text-dim">No incident is known. One opens when a problem has lasted a few seconds.</p>
+        <p className="px-3.5 py-3 text-dim">
+          No known incidents. An incident opens when a problem has lasted a few seconds.
+        </p>
       ) : (
         <table className="w-full table-fixed border-collapse text-left">
           <TableHead columns={columns} />

@@ -92,7 +92,7 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
   const address = `${linkToChanges(period.clusterId)}&${formatChoice(fixedChoice(period))}`;
   return (
     <Button onClick={() => location.assign(address)}>
-      <History aria-hidden className="size-4" /> Changes of keys
+      <History aria-hidden className="size-4" /> Key changes
     </Button>
   );
 }

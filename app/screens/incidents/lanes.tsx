@@ -72,7 +72,7 @@ export function Lanes({ happenings }: { happenings: Happenings }) {
   return (
     <>
       {spans.length > 0 && (
-        <Lane name="Signs" about="Incidents and their symptoms">
+        <Lane name="Incidents" about="Incidents and their symptoms">
           <Spans spans={spans} axis={axis} />
         </Lane>
       )}

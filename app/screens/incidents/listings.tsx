@@ -72,14 +72,14 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
         />
         {listing !== null && (
           <Button look="ghost" size="sm" className="mr-auto" onClick={() => goToQuery({ list: null, node: null })}>
-            <ChevronDown aria-hidden className="size-3.5" /> Fold away
+            <ChevronDown aria-hidden className="size-3.5" /> Collapse
           </Button>
         )}
         {onNotesChanged !== null && (
           <form onSubmit={add} className="flex gap-2">
             <input
               aria-label="Note"
-              placeholder={`A note on ${formatClock(moment)}`}
+              placeholder={`Add a note at ${formatClock(moment)}`}
               maxLength={2000}
               value={text}
               onChange={(event) => setText(event.target.value)}

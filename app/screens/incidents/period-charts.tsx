@@ -127,7 +127,7 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
               Explain the shown period
             </a>
           )}
-          <span className="ml-auto">Compare, in dashed lines, with</span>
+          <span className="ml-auto">Compare with (dashed lines)</span>
           <Segmented
             label="Compare with"
             value={comparison.value}

@@ -68,7 +68,7 @@ export function PeriodJournalCard(props: {
       ) : (
         <div className="grid min-h-0 flex-1 auto-cols-fr grid-flow-col grid-rows-[minmax(0,1fr)] *:max-h-none">
           <JournalList
-            label="Lines of nodes and hosts"
+            label="Log lines of nodes and hosts"
             lines={lines}
             lanes={lanes}
             isFollowing={false}

@@ -28,7 +28,8 @@ export function PostMortem(props: {
     (now) => incident !== undefined && durationInWords(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now),
   );
   if (failure !== null) return <FailureNote failure={failure} />;
-  if (explanation === null) return <Busy className="surface h-80 justify-center">Reading the nodes' records…</Busy>;
+  if (explanation === null)
+    return <Busy className="surface h-80 justify-center">Reading the nodes' flight records…</Busy>;
   const { title, figures, timeline } = reportIn(explanation);
   return (
     <>

@@ -82,7 +82,7 @@ function ThisConsole() {
         {said(last?.engineVersion)}
       </Setting>
       <Setting
-        name="State folder"
+        name="State directory"
         hint="Contains the fleet, trusted host keys, history and the clusters' CA keys. Back it up."
       >
         {said(last?.stateFolder)}
@@ -90,7 +90,7 @@ function ThisConsole() {
       <Setting name="Started as" hint={last === null ? undefined : `Since ${formatDateTime(last.startedAtUnixMs)}.`}>
         {said(last?.startedAs)}
       </Setting>
-      <Setting name="Licences" hint="Of Synod, and of the software and fonts that come with it.">
+      <Setting name="Licences" hint="The licences of Synod and its bundled software and fonts.">
         <a className="text-accent underline" href={formatRoute({ screen: 'about' })}>
           About Synod
         </a>
@@ -100,8 +100,8 @@ function ThisConsole() {
 }
 
 const hints: Record<Permission, string> = {
-  default: 'Notifies when an incident begins and ends. Switching it on asks for permission.',
-  granted: 'Notifies when an incident begins and ends, while the console is open.',
+  default: 'Notifies you when an incident starts and ends. Switching it on asks for permission.',
+  granted: 'Notifies you when an incident starts and ends, while the console is open.',
   denied: 'The browser or system blocks notifications. Allow them there for this address, then switch this on.',
   absent: 'This browser does not support notifications.',
 };
@@ -141,8 +141,8 @@ const fields = [
     'Shortest incident, s',
     'An incident opens once a problem has lasted this long, and closes this long after it ends.',
   ],
-  ['slowFactor', 'Slow commits, times the usual', 'Compares the 99th percentile with its ten-minute median.'],
-  ['slowFloorMs', 'Slow commits, at least ms', 'Faster commits are never an incident.'],
+  ['slowFactor', 'Slow commits, multiple of usual latency', 'Compares the 99th percentile with its ten-minute median.'],
+  ['slowFloorMs', 'Slow commits, minimum ms', 'Faster commits are never an incident.'],
 ] as const;
 
 const { minValue, maxValue } = thresholdsSchema.shape.slowFactor.unwrap();

@@ -29,8 +29,8 @@ export function usePassword(): [string | null, ReactNode] {
       />
       <TextField
         {...secret}
-        label="The same again"
-        problem={first.startsWith(second) ? null : 'This is another password.'}
+        label="Repeat the password"
+        problem={first.startsWith(second) ? null : 'The passwords do not match.'}
         value={second}
         onChange={(event) => setSecond(event.target.value)}
       />
@@ -55,7 +55,7 @@ export function usePermission(): [Permission | null | undefined, ReactNode] {
   const fields = (
     <div className="grid grid-cols-2 gap-3">
       <SelectField
-        label="May"
+        label="Permission"
         value={right}
         options={rights.map((value) => ({ value, label: rightNames[value] }))}
         onChange={({ target }) => setRight(rights.find((one) => one === target.value) ?? right)}
@@ -109,7 +109,7 @@ export function RoleChoice(props: {
           permissions.slice(0, 3).map(permissionName).join('; ') + (permissions.length > 3 ? '; …' : '') ||
           'no permissions',
       })),
-    { name: ROOT, hint: 'everything, also users, roles and members' },
+    { name: ROOT, hint: 'full access, including users, roles and members' },
   ];
   return (
     <fieldset className="min-w-0">

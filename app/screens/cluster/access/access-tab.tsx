@@ -66,8 +66,8 @@ function Authentication({ isEnabled, onWish }: { isEnabled: boolean; onWish: ((w
         </h2>
         <p className="text-dim">
           {isEnabled
-            ? 'A client acts as a user, by its password or by its certificate, and may do what the roles of that user permit.'
-            : 'Every client with a certificate of the cluster may do everything. Users and roles have no effect yet.'}
+            ? 'Each client authenticates as a user, with a password or a certificate, and has the permissions of the roles granted to that user.'
+            : 'Every client with a certificate for this cluster has full access. Users and roles have no effect yet.'}
         </p>
       </div>
       <Button

@@ -23,13 +23,13 @@ import { formatDate } from '../../../words/format.ts';
 const replacements = {
   none: null,
   interrupted: 'A replacement was interrupted.',
-  paused: 'A new CA waits for the clients to move.',
-  keepsFormer: 'A new CA waits for the clients to move.',
-  superseded: 'Another console began to replace the CA.',
+  paused: 'The CA replacement is waiting for clients to switch to the new CA.',
+  keepsFormer: 'The CA replacement is waiting for clients to switch to the new CA.',
+  superseded: 'Another console started replacing the CA.',
 };
 
 const authorityKeys = {
-  copied: 'The CA key for another console, encrypted with a passphrase.',
+  copied: 'Exports the CA key for another console, encrypted with a passphrase.',
   onlyHere: <span className="font-medium text-warn">This computer has the only copy of the CA key.</span>,
   missing: 'The CA key is not on this computer. Import it, or replace the certificates.',
 };
@@ -76,7 +76,7 @@ function Expiry({ at }: { at: number | null }) {
   const isSoon = at - now < RENEW_CERTIFICATES_BEFORE_MS;
   return (
     <span className={isSoon ? 'font-medium text-warn' : undefined}>
-      {at <= now ? 'Expired: ' : isSoon ? 'Expiring soon: ' : 'The first one expires on '}
+      {at <= now ? 'Expired: ' : isSoon ? 'Expiring soon: ' : 'The first certificate expires on '}
       {formatDate(at)}.
     </span>
   );

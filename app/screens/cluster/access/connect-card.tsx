@@ -21,7 +21,7 @@ export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; 
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = (
     <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
-      A user's certificate…
+      User certificate…
     </Button>
   );
   return (
@@ -93,8 +93,8 @@ export function UserCertificateDialog(props: {
   return (
     <ChangeDialog
       onClose={onClose}
-      title="A user's certificate"
-      description={`With it, a client of ${cluster.name} acts as the user, without a password, until you revoke it.`}
+      title="User certificate"
+      description={`With this certificate, a client of ${cluster.name} authenticates as the user, without a password, until you revoke it.`}
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}
@@ -106,14 +106,16 @@ export function UserCertificateDialog(props: {
     >
       <TextField
         label="User"
-        hint="New files replace this user's earlier ones on this computer. Copies of those stay valid."
+        hint="New files replace this user's earlier files on this computer. Copies of the earlier files stay valid."
         value={user}
         onChange={(event) => setUser(event.target.value)}
       />
       {isUnknown && (
         <Sentences
           tone="warning"
-          items={[`There is no user ${user}. The certificate gives its rights once there is one.`]}
+          items={[
+            `The user ${user} does not exist. The certificate grants that user's permissions once the user is created.`,
+          ]}
         />
       )}
     </ChangeDialog>

@@ -18,7 +18,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
   // A page cannot see whether a download was cancelled or has failed.
   const noting = useMutation(calls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
   const problem = passphrase === '' ? null : (passphraseSchema.safeParse(passphrase).error?.issues[0]?.message ?? null);
-  const againProblem = again !== '' && !passphrase.startsWith(again) ? 'the passphrases differ' : null;
+  const againProblem = again !== '' && !passphrase.startsWith(again) ? 'the passphrases do not match' : null;
   const ready = passphrase !== '' && problem === null && passphrase === again;
   const download = (sealed: string) => {
     saveFile(`${cluster.name}.keys`, sealed, 'application/octet-stream');
@@ -28,7 +28,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     <ChangeDialog
       onClose={onClose}
       title={`Export the keys of ${cluster.name}`}
-      description="For another console, or in case this computer is lost. With the CA key it can change and add nodes, and sign records. The file also has the key of the cluster's intermediate, if there is one."
+      description="Export the keys for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign records. If the cluster has an intermediate CA, the file also contains its key."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}
@@ -40,10 +40,11 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       renderResult={(exported) => (
         <div className="grid gap-2" data-testid="exported">
           <p>
-            Save the encrypted file and keep it away from this computer. Another console imports it with the passphrase.
+            Save the encrypted file and store it somewhere other than this computer. Another console can import it with
+            the passphrase.
           </p>
           <p className="text-dim">
-            Fingerprint of the CA. Compare it on the other console before taking over the cluster:
+            Fingerprint of the CA. Compare it on the other console before adopting the cluster:
           </p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
           <FailureNote failure={noting.error} />

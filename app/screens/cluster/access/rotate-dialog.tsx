@@ -36,11 +36,11 @@ function Renew(props: ClusterDialogProps) {
     >
       <p>
         Gives the nodes new keys and certificates, which they load while they run. This needs no quorum and works after
-        expiry. The clients' files change only if they expire within 30 days. An interrupted replacement continues.
+        expiry. The clients' files change only if they expire within 30 days. An interrupted replacement is resumed.
       </p>
       <CheckField
         label="Replace the clients' certificates too"
-        hint="The old ones stay valid until they expire."
+        hint="The old certificates stay valid until they expire."
         checked={clients || authority}
         disabled={authority}
         onChange={setClients}
@@ -76,7 +76,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       order={{ authority: isHeld, hold: isHeld && !finish, finish }}
     >
       <p>
-        The nodes trust the old and the new CA, so clients work with old and with new files. The new ones are under{' '}
+        The nodes trust the old and the new CA, so clients work with old and with new files. The new files are under{' '}
         <a
           className="text-accent underline"
           href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
@@ -88,7 +88,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="Clients with old files are refused afterwards. Without this, only hosts that were left out are brought up to date."
+        hint="Clients with old files are refused afterwards. Without this option, only hosts that were skipped are brought up to date."
         checked={finish}
         onChange={setFinish}
       />
@@ -101,19 +101,16 @@ function ReplaceLost(props: ClusterDialogProps) {
   return (
     <Rotation
       {...props}
-      title={`Give ${name} a new CA`}
-      verb="Put a new CA in place"
+      title={`Create a new CA for ${name}`}
+      verb="Install a new CA"
       confirm={{ name }}
       order={{ authority: true, hold: false }}
     >
       <p>
         The CA key is not on this computer. If another console or a file has it, import it instead. Otherwise the nodes
-        get a new CA beside the old one, and clients keep working with their files.
+        get a new CA alongside the old CA, and clients keep working with their existing files.
       </p>
-      <Sentences
-        items={['Other consoles must take the cluster over again. The audit log records this.']}
-        tone="warning"
-      />
+      <Sentences items={['Other consoles must adopt the cluster again. The audit log records this.']} tone="warning" />
     </Rotation>
   );
 }
@@ -152,11 +149,16 @@ function Rotation(
       {children}
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
-        <p className="mt-1 text-xs text-faint">Under another root, replace the CA too, because clients must move.</p>
+        <p className="mt-1 text-xs text-faint">
+          If the root CA changes, replace the cluster's CA too, because clients must switch to the new root.
+        </p>
       </Fold>
       {isEarlier && (
         <>
-          <p>Its nodes are older and need a restart at each stage: all at once after expiry, otherwise one by one.</p>
+          <p>
+            The nodes run an older release and need a restart at each stage: all together if the certificates have
+            expired, otherwise one by one.
+          </p>
           <InTurn cluster={cluster} />
         </>
       )}

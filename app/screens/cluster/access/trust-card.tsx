@@ -53,19 +53,19 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
         <WorkRow
           title="Trust another CA"
           verb="Add"
-          said="Its clients are admitted. It cannot vouch for a node or a console."
+          said="Accepts client certificates from another CA. That CA cannot authenticate a node or a console."
           testId="client-ca-add"
           onClick={() => onWish('addClientCa')}
         />
         <WorkRow
           title="Revoke a client's certificate"
           verb="Revoke"
-          said="Every node refuses it at once, and closes its connections."
+          said="Every node rejects the certificate immediately and closes the connections that use it."
           testId="revoke-certificate"
           onClick={() => onWish('revoke')}
         />
       </ul>
-      <ScrollRegion label="CAs and certificates of clients" className="max-h-64 overflow-y-auto -outline-offset-2">
+      <ScrollRegion label="Client CAs and certificates" className="max-h-64 overflow-y-auto -outline-offset-2">
         <ul>
           {clientCas.map(({ subject, fingerprint, untilUnixMs }) => (
             <Row
@@ -120,8 +120,8 @@ function Row({ name, id, when, children }: { name: string; id: string; when: str
 type TrustWish = TrustChange | 'addClientCa' | 'revoke';
 
 const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [title: string, verb: string]>> = {
-  addClientCa: ['Trust a further CA', 'Trust it'],
-  clientCaAdd: ['Trust a further CA', 'Trust it'],
+  addClientCa: ['Trust another CA', 'Trust it'],
+  clientCaAdd: ['Trust another CA', 'Trust it'],
   clientCaRemove: ['Stop trusting a CA', 'Stop trusting it'],
   revoke: ['Revoke a certificate', 'Revoke'],
   revokeFile: ['Revoke a certificate', 'Revoke'],
@@ -138,7 +138,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
   return (
     <ChangeDialog
       {...{ onClose, title, verb }}
-      description={`For the clients of ${cluster.name}. No node restarts, and no quorum is needed.`}
+      description={`This applies to the clients of ${cluster.name}. No node restarts, and no quorum is needed.`}
       look={wish === 'addClientCa' ? 'primary' : 'danger'}
       asksWhy
       order={change && { clusterId, change }}
@@ -159,13 +159,17 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         <CertificateFilesField
           multiple
           label="The CA's certificate"
-          hint="Of a chain, only the lowest CA is trusted."
+          hint="If the file contains a chain, only the lowest CA is trusted."
           onChange={setFiles}
         />
       )}
       {wish === 'revoke' && (
         <>
-          <CertificateFilesField label="The client's certificate" hint="Its key is not needed." onChange={setFiles} />
+          <CertificateFilesField
+            label="The client's certificate"
+            hint="The private key is not needed."
+            onChange={setFiles}
+          />
           <TextField
             label="Or its serial number"
             maxLength={200}

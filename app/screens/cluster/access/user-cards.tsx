@@ -34,7 +34,7 @@ export function UsersCard({ state, onWish, onCertificate }: CardProps & { onCert
           <div className="min-w-0 flex-1">
             <Name text={user} />
             <p className="text-xs text-dim">
-              {hasPassword === null ? 'whether it has a password is unknown' : loginName(hasPassword)}
+              {hasPassword === null ? 'password status unknown' : loginName(hasPassword)}
             </p>
           </div>
           <div className="flex min-w-0 flex-1 flex-wrap justify-end gap-1">
@@ -67,7 +67,7 @@ export function RolesCard({ state, onWish }: CardProps) {
     <NamedList
       noun="role"
       all={state.roles}
-      nothing="No roles yet. The role root, which may do everything, is built in."
+      nothing="No roles yet. The role root, which has full access, is built in."
       onAdd={onWish && (() => onWish({ kind: 'roleAdd' }))}
     >
       {({ name: role, permissions }) => (
@@ -85,7 +85,7 @@ export function RolesCard({ state, onWish }: CardProps) {
             </RowMenu>
           </div>
           {(role === ROOT || permissions.length === 0) && (
-            <p className="text-xs text-dim">{role === ROOT ? 'may do everything' : 'no permissions'}</p>
+            <p className="text-xs text-dim">{role === ROOT ? 'has full access' : 'no permissions'}</p>
           )}
           <ul>
             {permissions.map((permission) => (
@@ -100,8 +100,8 @@ export function RolesCard({ state, onWish }: CardProps) {
                   size="icon"
                   className="h-6"
                   disabled={onWish === null}
-                  aria-label={`Take from ${role}: ${permissionName(permission)}`}
-                  title="Take this permission away"
+                  aria-label={`Revoke from ${role}: ${permissionName(permission)}`}
+                  title="Revoke this permission"
                   onClick={() => onWish?.({ kind: 'roleRevoke', role, scope: permission.scope })}
                 >
                   <X aria-hidden className="size-3.5" />

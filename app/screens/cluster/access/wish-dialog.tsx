@@ -54,8 +54,8 @@ export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }
       return (
         <PreviewedChange
           {...frame}
-          title={`Take a permission from ${wish.role}`}
-          verb="Take it away"
+          title={`Revoke a permission from ${wish.role}`}
+          verb="Revoke"
           isDangerous
           change={wish}
         />
@@ -80,8 +80,8 @@ function Enable({ state, ...frame }: FormProps) {
     >
       {!state.users.some(({ name }) => name === ROOT) && (
         <CheckField
-          label="Give the new user root a password"
-          hint="Authentication needs a user root. Without a password, it logs in with a certificate, which this console can issue."
+          label="Set a password for the new root user"
+          hint="Authentication requires a root user. Without a password, root logs in with a certificate, which this console can issue."
           checked={hasPassword}
           onChange={setHasPassword}
         />
@@ -106,8 +106,8 @@ function AddUser({ state, ...frame }: FormProps) {
     >
       <TextField label="Name" maxLength={1024} value={user} onChange={(event) => setUser(event.target.value)} />
       <CheckField
-        label="It has a password"
-        hint="A user without one logs in with a certificate, and can never get a password."
+        label="Set a password"
+        hint="A user without a password logs in with a certificate, and cannot be given a password later."
         checked={hasPassword}
         onChange={setHasPassword}
       />
@@ -171,7 +171,7 @@ function Grant({ role, ...frame }: Frame & { role: string }) {
   return (
     <PreviewedChange
       {...frame}
-      title={`A permission for ${role}`}
+      title={`Add a permission to ${role}`}
       verb="Add"
       change={permission ? { kind: 'roleGrant', role, permission } : null}
     >
@@ -226,7 +226,10 @@ function PreviewedChange(
               (runs.length > 0 ? <InOrder runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}
             {callers.length > 0 && <Callers callers={callers} />}
             {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
-              <p>No client is known to have sent a request in the last hour. One that does so later needs a user.</p>
+              <p>
+                No client is known to have sent a request in the last hour. Any client that sends a request later must
+                authenticate as a user.
+              </p>
             )}
             <Objections {...objections} />
           </div>
@@ -261,7 +264,7 @@ function Callers({ callers }: { callers: readonly JudgedCaller[] }) {
       classes={{ client: 'w-1/4 [overflow-wrap:anywhere]', why: 'text-dim [overflow-wrap:anywhere]' }}
       figures={['requests']}
     >
-      <caption className="pb-1 text-left font-medium">What it means for the clients of the last hour</caption>
+      <caption className="pb-1 text-left font-medium">Effect on clients seen in the last hour</caption>
     </Table>
   );
 }

@@ -25,14 +25,16 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
   const at = folder.shown?.folder ?? null;
   const isThere = folder.shown?.backups.some((backup) => backup.name === file) === true;
   const problem =
-    /^[^/\0]{1,200}$/.test(file) && !file.startsWith('.') ? null : 'a file name without "/"; choose its folder above';
+    /^[^/\0]{1,200}$/.test(file) && !file.startsWith('.')
+      ? null
+      : 'enter a file name without "/"; choose the directory above';
   const path = at === null || problem !== null ? null : pathIn(at, file);
   const content = generations ? { generation: Number(from) } : { asKnownBy: from || null };
   return (
     <ChangeDialog
       onClose={onClose}
       title={generations ? `Save earlier data of ${name}` : `Back up ${name}`}
-      description={`${generations ? 'It is read from the disks' : 'One node sends it'} while the cluster keeps running.`}
+      description={`${generations ? 'The data is read from the disks' : 'One node sends the backup'} while the cluster keeps running.`}
       verb="Back up"
       asksWhy
       mayRun={!isThere || force}
@@ -46,7 +48,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         hint={
           file === named
             ? 'Only you can read the file. The restore dialog lists files that end in .backup.'
-            : `It is saved as ${file}.`
+            : `The backup is saved as ${file}.`
         }
         problem={problem}
         value={named}
@@ -60,7 +62,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
             { value: '', label: 'All acknowledged writes' },
             ...cluster.nodes.map((node) => ({
               value: node.nodeId,
-              label: `What ${node.name} knows: needs no quorum, may lack the last writes`,
+              label: `Local data of ${node.name}: needs no quorum, may lack the latest writes`,
             })),
           ]
         }

@@ -30,7 +30,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
         <BackupList cluster={cluster} />
       </div>
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">
-        <Card title="Getting data back" aside={<RunbookLink runbook="keys-deleted" />}>
+        <Card title="Restore and recovery" aside={<RunbookLink runbook="keys-deleted" />}>
           <ul>
             <WorkRow
               title="Verify any backup file"
@@ -43,22 +43,22 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Restore in place"
               verb="Restore"
               danger
-              said="Replaces the data with a backup's. Clients keep their endpoints and files, and you can go back."
+              said="Replaces the data with the contents of a backup. Clients keep their endpoints and files, and you can roll back."
               testId="backup-restore"
               onClick={() => openClusterDialog('restoreInPlace', clusterId)}
             />
             <WorkRow
-              title="Restore a moment"
+              title="Point-in-time restore"
               verb="Restore"
               danger
-              said="Replaces the data with that of any time or revision that the log in the store reaches."
+              said="Replaces the data with its state at any time or revision that the archived log covers."
               testId="backup-restore-moment"
               onClick={() => setMomentOpen(true)}
             />
             <WorkRow
               title="Recover from a lost majority"
               verb="Recover"
-              said="Shows what the disks that are left still hold. Then their nodes serve again, without the others."
+              said="Shows which data is on the surviving disks, then returns their nodes to service without the lost nodes."
               danger
               testId="members-recover"
               onClick={() => askRecovery(cluster.clusterId)}
@@ -78,7 +78,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState<{ dialog: 'verify' | 'restore'; file: string } | null>(null);
   const onClose = () => setOpen(null);
   return (
-    <Card title="Backups by hand" aside="taken by this console, newest first" testId="backup-list">
+    <Card title="Manual backups" aside="taken by this console, newest first" testId="backup-list">
       <div className="flex items-center gap-3">
         <Button
           needsEngine
@@ -89,8 +89,8 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
           Take a backup…
         </Button>
         <p className="text-dim">
-          {backups?.length === 0 && 'None is known yet. '}A backup is one file with all acknowledged writes. The cluster
-          keeps running.
+          {backups?.length === 0 && 'No backups are known yet. '}A backup is one file with all acknowledged writes. The
+          cluster keeps running.
         </p>
       </div>
       <FailureNote failure={error} />
@@ -113,7 +113,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
                   </Button>
                 </>
               ) : (
-                <span className="text-dim">{isCutOff ? 'cut off' : 'no longer there'}</span>
+                <span className="text-dim">{isCutOff ? 'truncated' : 'file missing'}</span>
               )
             }
           />

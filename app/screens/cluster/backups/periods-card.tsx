@@ -25,11 +25,11 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
   const isCurrent = useEngineReached();
   return (
     <Card title="Recovery point" aside="what the backup destination alone can restore" testId="restorable">
-      <p className="text-dim">A loss of all hosts would cost {isCurrent ? <Cost loss={loss} /> : <Unknown />}</p>
+      <p className="text-dim">Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <Unknown />}</p>
       <Problems cluster={cluster} />
       {couldSendLog(cluster) && (
         <div className="mt-2 flex items-center gap-2">
-          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} Then any moment can be restored.</p>
+          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} This enables point-in-time restore.</p>
           <Button needsEngine onClick={() => openClusterDialog('recordChanges', cluster.clusterId)}>
             Record changes…
           </Button>
@@ -38,7 +38,7 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
       {isLogSent && loss.kind === 'everything' && isSuccess && periods.length === 0 && unknown.length === 0 && (
         <p className="mt-2 text-dim">
-          No period can be restored yet. The first begins with the first backup in the store.
+          No period can be restored yet. The first period starts when the first backup reaches the destination.
         </p>
       )}
     </Card>

@@ -20,7 +20,7 @@ export function RehearsalCard({ cluster }: { cluster: ClusterView }) {
   const { data: last, error } = useQuery(perOccasion(JSON.stringify([backups?.settings, generationNumber]), options));
   if (backups?.settings.store === undefined) return null;
   return (
-    <Card title="Restore rehearsal" aside="changes no host" testId="rehearsal">
+    <Card title="Restore rehearsal" aside="does not change any host" testId="rehearsal">
       <div className="flex items-center gap-2">
         <div className="grid min-w-0 flex-1 gap-1 [overflow-wrap:anywhere]">{last && <Last {...last} />}</div>
         <Button needsEngine data-testid="rehearsal-open" onClick={() => setOpen(true)}>

@@ -31,7 +31,7 @@ export function RestoreFileDialog({
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
-      title={`Restore a ${kind} into ${cluster.name}`}
+      title={`Restore a ${kind === 'moment' ? 'point in time' : kind} into ${cluster.name}`}
       verb="Restore"
       renderWayOut={() => kind === 'backup' && <OfferKey source={chosen} />}
     >
@@ -58,8 +58,8 @@ export function GoBackDialog({ cluster, onClose, generation }: ClusterDialogProp
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
-      title={`Go back to earlier data of ${cluster.name}`}
-      verb="Go back"
+      title={`Roll back ${cluster.name} to earlier data`}
+      verb="Roll back"
     />
   );
 }
@@ -79,9 +79,9 @@ function RestoreDialog(
     <ChangeDialog
       {...dialog}
       size="lg"
-      description="The cluster keeps its hosts, ports and certificates. Its present data is set aside, not deleted."
+      description="The cluster keeps its hosts, ports and certificates. Its current data is set aside, not deleted."
       look="dangerSolid"
-      confirm={{ name: cluster.name, that: 'its data is replaced' }}
+      confirm={{ name: cluster.name, that: 'its data will be replaced' }}
       asksWhy
       order={source && { clusterId: cluster.clusterId, source }}
       preview={{ ask: calls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}

@@ -46,26 +46,30 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
     </Button>
   );
   return (
-    <Card title="Scheduled backups" aside="taken by the nodes, also while no console runs" testId="scheduled-backups">
+    <Card
+      title="Scheduled backups"
+      aside="taken by the nodes, even when no console is running"
+      testId="scheduled-backups"
+    >
       <div className="flex items-center gap-2">
         <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
-          {isOn ? `In effect: ${describeInEffect(backups)}.` : 'They are off.'}
-          {isOn && found?.backups.length === 0 && found.unknown.length === 0 && ' No backup was found yet.'}
+          {isOn ? `In effect: ${describeInEffect(backups)}.` : 'Scheduled backups are off.'}
+          {isOn && found?.backups.length === 0 && found.unknown.length === 0 && ' No backup has been found yet.'}
         </p>
         <Button
           needsEngine
           look={isOn ? 'plain' : 'primary'}
           onClick={() => openClusterDialog('backupSchedule', clusterId)}
         >
-          {isOn ? 'How often…' : 'Turn on…'}
+          {isOn ? 'Schedule…' : 'Turn on…'}
         </Button>
-        {opener('Store and encryption…', { dialog: 'store' })}
+        {opener('Destination and encryption…', { dialog: 'store' })}
         {isOn && opener('Test…', { dialog: 'test' })}
       </div>
       {notApplied && <NotApplied clusterId={clusterId} what={describeSchedule(notApplied)} />}
       {cluster.backups?.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{cluster.backups.warning}</p>}
       <FailureNote failure={error} />
-      {found === undefined && error === null && <Busy>Asking the hosts…</Busy>}
+      {found === undefined && error === null && <Busy>Querying the hosts…</Busy>}
       {found !== undefined && found.backups.length > 0 && (
         <div className="mt-2 max-h-96 overflow-y-auto">
           <Table
@@ -102,8 +106,8 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
           run={(order) => calls.backups.test.call(order)}
         >
           <p>
-            A node takes a scheduled backup now, sends it to the store if there is one, and reads it back. Then every
-            other node checks that it can read the store too.
+            A node takes a scheduled backup now, sends it to the backup destination if one is set, and reads it back.
+            Then every other node checks that it can read the destination too.
           </p>
         </ChangeDialog>
       )}
@@ -119,7 +123,7 @@ function SaveDialog({ name, onClose }: { name: string; onClose: () => void }) {
       onClose={onClose}
       title="Save a backup"
       description={name}
-      verb="Save in this folder"
+      verb="Save in this directory"
       order={folder.shown?.folder ?? null}
       run={(at) => calls.backups.save.call({ from: name, to: pathIn(at, name) })}
       renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
@@ -172,13 +176,13 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       <TextField
         label="Keep"
         hint="How many hourly, daily and weekly backups to keep, such as 24h,7d,4w. The newest three are kept too."
-        problem={keep === null ? `give ${KEEP_FORMS}` : null}
+        problem={keep === null ? `enter ${KEEP_FORMS}` : null}
         value={ages}
         onChange={(event) => setAges(event.target.value)}
       />
       <RecipientsField value={keys} onChange={setKeys} />
       <TextField
-        label="Store"
+        label="Backup destination"
         placeholder="none: on the hosts only"
         hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a directory on a network share that every host mounts, such as NFS."
         problem={store?.error?.issues[0]?.message}
@@ -190,7 +194,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
           isForUploads
           typed={typed}
           onChange={setTyped}
-          {...(before?.kind === 's3' && { secretHint: 'Empty: as before.' })}
+          {...(before?.kind === 's3' && { secretHint: 'Leave empty to keep the current key.' })}
         />
       )}
     </ChangeDialog>

@@ -31,16 +31,16 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
   return (
     <Card title="Data set aside" aside="on the hosts" testId="set-aside">
       <FailureNote failure={failure} />
-      {found === null && failure === null && <Busy>Asking the hosts…</Busy>}
+      {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
       {found?.generations.length === 0 && (
-        <p className="py-2 text-dim">None was found. A restore in place keeps the data from before it here.</p>
+        <p className="py-2 text-dim">No set-aside data was found. An in-place restore keeps the previous data here.</p>
       )}
       <ul>
         {generations.map(({ generation, untilUnixMs, hasServed, copies }) => (
           <WorkRow
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
-            verb="Go back"
+            verb="Roll back"
             said={`${hasServed ? '' : 'Its restore was interrupted. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}
             onClick={() => setOpen(generation)}
@@ -48,26 +48,26 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
         ))}
         {generations.length > 0 && (
           <WorkRow
-            title="Save it as a backup"
+            title="Save as a backup"
             verb="Save"
-            said="To a file on this computer. The cluster keeps running."
+            said="Saves the set-aside data to a file on this computer. The cluster keeps running."
             testId="set-aside-save"
             onClick={() => setOpen('save')}
           />
         )}
         {generations.length > 0 && (
           <WorkRow
-            title="Delete all of it"
+            title="Delete all set-aside data"
             verb="Delete"
             danger
-            said="Frees the space, except at former members. Afterwards there is no going back."
+            said="Frees the space, except on former members. You cannot roll back afterwards."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />
         )}
       </ul>
       {found !== null && found.unknownOn.length > 0 && (
-        <p className="text-xs text-unknown">Unknown for {listed(found.unknownOn)}: no answer.</p>
+        <p className="text-xs text-unknown">Unknown for {listed(found.unknownOn)}: no response.</p>
       )}
       {typeof open === 'number' && <GoBackDialog cluster={cluster} generation={open} onClose={onClose} />}
       {open === 'save' && (
@@ -96,10 +96,10 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
     <ChangeDialog
       onClose={props.onClose}
       title={`Delete the data that was set aside in ${name}`}
-      description="The present data stays, and the cluster keeps running. You cannot go back afterwards."
+      description="The current data is kept, and the cluster keeps running. You cannot roll back afterwards."
       verb="Delete"
       look="dangerSolid"
-      confirm={{ name, that: 'its set-aside data is deleted' }}
+      confirm={{ name, that: 'its set-aside data will be deleted' }}
       asksWhy
       order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
       preview={stepsPreview}

@@ -11,7 +11,7 @@ export function VerifyDialog({ onClose, file }: { onClose: () => void; file?: st
       open
       onClose={onClose}
       title="Verify a backup"
-      description={file ?? 'Select a backup of Synod, or a snapshot of etcd.'}
+      description={file ?? 'Select a Synod backup or an etcd snapshot.'}
       buttons={[{ label: 'Close', onClick: onClose }]}
     >
       <div className="grid gap-3">

@@ -98,12 +98,12 @@ function useTraffic(question: TrafficQuestion) {
 
 function PeriodLine({ period }: { period: Period | undefined }) {
   if (period === undefined)
-    return <p className="mr-auto">The last minute. Drag over a chart to see the clients of that time.</p>;
+    return <p className="mr-auto">Showing the last minute. Drag over a chart to see the clients in that period.</p>;
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: the first three of each list for
-      every five seconds.{' '}
+      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: based on the top three entries of
+      each list in every five-second interval.{' '}
       <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
         Show the last minute
       </Button>
@@ -197,7 +197,7 @@ export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?:
   const failed = recently(({ calls }) => failuresIn(calls));
   // Clients that cannot connect make no requests. An aborted handshake alone is no finding.
   const isShutOut = (clients?.findings.length ?? 0) > 0;
-  const errors = failed > 0 ? `${perSecond(failed)} failed` : isShutOut ? 'clients fail' : null;
+  const errors = failed > 0 ? `${perSecond(failed)} failed` : isShutOut ? 'clients failing' : null;
   const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
   const isKnown = counting.length > 0;
   return (

@@ -28,7 +28,7 @@ export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void 
     >
       <p>
         <b className="font-mono [overflow-wrap:anywhere]">{key}</b>, {formatBytes(seen.valueBytes)}, as written at
-        revision {formatCount(seen.modRevision)}. Its last value can still be read and brought back until the history is
+        revision {formatCount(seen.modRevision)}. Its last value can still be read and restored until the history is
         compacted.
       </p>
     </ChangeDialog>

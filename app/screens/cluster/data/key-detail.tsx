@@ -110,7 +110,7 @@ export function KeyDetail(props: {
           <Busy>Reading…</Busy>
         ) : (
           <p className="text-dim">
-            This key does not exist, and the {history.data?.unread && 'remaining '}history has no value of it.
+            This key does not exist, and the {history.data?.unread && 'remaining '}history has no value for it.
           </p>
         ))}
       {shown !== null && newest !== undefined && earlier !== undefined && (
@@ -122,7 +122,8 @@ export function KeyDetail(props: {
           <div className="flex min-h-0 flex-col gap-2">
             {isCut && compared === undefined && (
               <p className="flex items-center gap-2 text-dim">
-                The first {formatBytes(AT_FIRST_BYTES)} of {formatBytes(shown.valueBytes)}. Show all of it to edit it.
+                Showing the first {formatBytes(AT_FIRST_BYTES)} of {formatBytes(shown.valueBytes)}. Show the whole value
+                to edit it.
                 <Button size="sm" needsEngine onClick={() => setWhole(true)}>
                   Show all
                 </Button>
@@ -187,7 +188,7 @@ function NotTheLatest(props: { newest: KeyVersion; mayRestore: boolean; onRestor
         data-testid="key-restore"
         onClick={props.onRestore}
       >
-        {isDeleted ? 'Bring it back…' : 'Go back to it…'}
+        {isDeleted ? 'Restore the key…' : 'Revert to this value…'}
       </Button>
     </p>
   );

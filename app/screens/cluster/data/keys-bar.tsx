@@ -38,7 +38,7 @@ export function KeysBar(props: {
       <TextField
         type="search"
         label="and contain"
-        placeholder="search in all folders"
+        placeholder="search at any depth"
         className="flex-1 [&>input]:font-mono"
         problem={keyProblem(search.text)}
         data-testid="key-search"
@@ -58,13 +58,10 @@ export function KeysBar(props: {
         />
       </div>
       <SelectField
-        label="Folder delimiter"
+        label="Delimiter"
         className="w-28"
         value={props.delimiter ?? EVERY_KEY}
-        options={[
-          ...delimiters.map((each) => ({ value: each, label: each })),
-          { value: EVERY_KEY, label: 'no folders' },
-        ]}
+        options={[...delimiters.map((each) => ({ value: each, label: each })), { value: EVERY_KEY, label: 'none' }]}
         onChange={({ target }) => props.onDelimiter(target.value === EVERY_KEY ? null : target.value)}
       />
       <TextField

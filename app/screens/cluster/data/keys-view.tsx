@@ -107,7 +107,7 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
       <NothingSelected icon={KeyRound}>
         Select a key to see its value and its earlier versions.
         <a className="mt-2 block text-accent underline" href={linkToChanges(clusterId, asked)}>
-          Keys missing or wrong? See who changed them, and undo it.
+          Keys missing or wrong? See who changed them, and undo the changes.
         </a>
       </NothingSelected>
     );
@@ -146,7 +146,7 @@ function nothingText(prefix: string, search: Search): string {
   if (search.deleted)
     return 'No matching key was deleted since the last compaction. For earlier deletions, see Changes.';
   if (isSearch(search)) return 'No key matches.';
-  return prefix === '' ? 'This cluster has no keys yet.' : 'No key starts with this.';
+  return prefix === '' ? 'This cluster has no keys yet.' : 'No key starts with this prefix.';
 }
 
 /** The number of keys, their revision, and when they were read. */
@@ -164,7 +164,7 @@ function KeysFoot({ keys }: { keys: Keys }) {
       <span className="ml-auto truncate">
         revision {formatCount(read.revision)}, <Ago at={read.atUnixMs} />
       </span>
-      <IconAction label="Read again" needsEngine disabled={isAsking} onClick={readAgain}>
+      <IconAction label="Refresh" needsEngine disabled={isAsking} onClick={readAgain}>
         <RotateCw aria-hidden className="size-3.5" />
       </IconAction>
     </Foot>

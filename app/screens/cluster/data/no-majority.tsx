@@ -74,10 +74,10 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
     <div className="grid gap-3 overflow-y-auto p-4" role="alert" data-testid="keys-no-majority">
       <h2 className="flex gap-2 font-semibold">
         <CircleHelp aria-hidden className="mt-0.5 size-4 shrink-0 text-unknown" />
-        No majority of nodes answers, so the current content is unknown.
+        Too few nodes respond to form a majority, so the current data is unknown.
       </h2>
       <p className="text-dim">
-        Writes are impossible until a majority answers. You can read from a single node, but its data may be old.
+        Writes are impossible until a majority responds. You can read from a single node, but its data may be stale.
       </p>
       <ul className="grid gap-1.5">
         {alive.map((node) => (
@@ -107,7 +107,7 @@ function OneNodeBanner(props: { cluster: ClusterView; nodeId: string; onBack: ()
     <div className="flex items-center gap-2 border-b border-warn/50 bg-warnwash px-3 py-2" data-testid="keys-one-node">
       <TriangleAlert aria-hidden className="size-4 shrink-0 text-warn" />
       <p className="min-w-0 flex-1">
-        Data of <b>{node?.name ?? props.nodeId}</b> only. It may be old, and it cannot be changed here.
+        Showing data from <b>{node?.name ?? props.nodeId}</b> only. It may be stale, and it cannot be changed here.
       </p>
       <Button size="sm" onClick={props.onBack}>
         Whole cluster

@@ -20,7 +20,7 @@ export function every(ms: number): (query: { state: { data: unknown; error: Erro
 
 /** Shared by the dialogs that write a key. */
 export const keyChange = {
-  note: 'Refused if the key has changed since you read it.',
+  note: 'The request is refused if the key has changed since you read it.',
   testId: 'key-change',
   asksWhy: true,
 };

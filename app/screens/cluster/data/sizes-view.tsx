@@ -30,7 +30,7 @@ export function SizesView(source: Source) {
   return (
     <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-sizes">
       <div className="flex items-center gap-2 border-b border-line px-2 py-1.5 text-xs text-dim">
-        <nav aria-label="Folders above" className="mr-auto flex min-w-0 flex-wrap items-center">
+        <nav aria-label="Parent prefixes" className="mr-auto flex min-w-0 flex-wrap items-center">
           {['', ...path].map((folder, at) => (
             <span key={folder} className="flex items-center">
               {at > 0 && <ChevronRight aria-hidden className="size-3.5 text-faint" />}
@@ -46,9 +46,9 @@ export function SizesView(source: Source) {
             </span>
           ))}
         </nav>
-        <span className="shrink-0">Folder delimiter</span>
+        <span className="shrink-0">Delimiter</span>
         <Segmented
-          label="Folder delimiter"
+          label="Delimiter"
           value={delimiter}
           options={delimiters.map((value) => ({ value, label: `\u2002${value}\u2002` }))}
           onChange={(next) => {
@@ -58,7 +58,7 @@ export function SizesView(source: Source) {
         />
       </div>
       <SourceNotices {...source} error={error} onAgain={() => void refetch()} />
-      {sizes === undefined && error === null && <Busy className="p-4">Adding up…</Busy>}
+      {sizes === undefined && error === null && <Busy className="p-4">Calculating sizes…</Busy>}
       {sizes?.total.keys === 0 && <p className="p-4 text-dim">There are no keys here.</p>}
       {sizes !== undefined && sizes.total.keys > 0 && (
         <SizeTable {...{ sizes, prefix, clusterId }} onOpen={(folder) => setPath([...path, folder])} />
@@ -71,7 +71,7 @@ export function SizesView(source: Source) {
           <span className="ml-auto truncate">
             Keys and values at revision {formatCount(sizes.revision)}. The quota also counts their history.
           </span>
-          <IconAction label="Add up again" needsEngine disabled={isFetching} onClick={() => void refetch()}>
+          <IconAction label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
             <RotateCw aria-hidden className="size-3.5" />
           </IconAction>
         </Foot>
@@ -86,7 +86,7 @@ function SizeTable(props: { sizes: KeySizes; prefix: string; clusterId: string; 
       <Table
         rows={sizeRows(props.sizes)}
         columns={columnsOf(props)}
-        classes={{ folder: 'w-1/3 max-w-0', size: 'w-24 font-medium', 'per key': 'w-24 text-dim', keys: 'w-32' }}
+        classes={{ prefix: 'w-1/3 max-w-0', size: 'w-24 font-medium', 'per key': 'w-24 text-dim', keys: 'w-32' }}
         figures={['size', 'per key', 'keys']}
         keyOf={(one) => one.name}
       />
@@ -101,7 +101,7 @@ function columnsOf({
   onOpen,
 }: ComponentProps<typeof SizeTable>): Columns<SizeRow, ReactNode> {
   return {
-    folder: (one) =>
+    prefix: (one) =>
       one.prefix === undefined ? (
         <span className="text-dim">{one.name}</span>
       ) : (

@@ -73,7 +73,9 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
           <ValueView value={seen.value} isCut={false} className="max-h-48" />
         </section>
       )}
-      {isGone && <p className="font-medium text-warn">The key was deleted meanwhile. Writing creates it again.</p>}
+      {isGone && (
+        <p className="font-medium text-warn">The key has been deleted since you read it. Writing creates it again.</p>
+      )}
       {isNew && (
         <TextField
           label="Key"
@@ -96,7 +98,7 @@ function problemOf(draft: Draft): string | null {
   const bytes = bytesOfDraft(draft);
   if (bytes === null) return 'This is not valid base64.';
   if (bytes.length <= MAX_VALUE_BYTES) return null;
-  return `The value has ${formatBytes(bytes.length)}. The limit is ${formatBytes(MAX_VALUE_BYTES)}.`;
+  return `The value is ${formatBytes(bytes.length)}. The limit is ${formatBytes(MAX_VALUE_BYTES)}.`;
 }
 
 /** The editor for a value. `seen`: the previous value. */
@@ -113,7 +115,7 @@ function ValueField(props: { draft: Draft; seen: KeyValue | null; onChange: (dra
       />
       <div className="flex items-center gap-3 text-xs text-dim">
         <Segmented
-          label="Format of the value"
+          label="Value format"
           value={draft.form}
           options={[
             { value: 'text', label: 'Text' },
@@ -122,7 +124,7 @@ function ValueField(props: { draft: Draft; seen: KeyValue | null; onChange: (dra
           onChange={(form) => onChange(convert(draft, form))}
         />
         {bytes !== null && formatBytes(bytes.length)}
-        {breaksJson(seen, draft) && <span className="text-warn">The old value was JSON. This one is not.</span>}
+        {breaksJson(seen, draft) && <span className="text-warn">The old value was JSON. The new value is not.</span>}
       </div>
     </>
   );

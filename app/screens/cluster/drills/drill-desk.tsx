@@ -154,7 +154,7 @@ export function DrillDesk(props: {
             </div>
             <output className="mt-1 block text-xs [overflow-wrap:anywhere]" data-testid="drill-problem">
               {check.failure === null ? (
-                <span className="text-faint">Ctrl Space lists what can be written at the cursor.</span>
+                <span className="text-faint">Press Ctrl+Space for suggestions at the cursor.</span>
               ) : (
                 <span className="text-bad">{check.failure.message}</span>
               )}

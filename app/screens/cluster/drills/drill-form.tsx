@@ -84,13 +84,13 @@ function DrillDialog({
   runs,
   onClose,
 }: ClusterDialogProps & { given: GivenDrill; runs: number }) {
-  const repeats = runs > 1 ? ` It runs ${runs} times, each with the next seed, until one does not pass.` : '';
+  const repeats = runs > 1 ? ` The drill runs ${runs} times, each with the next seed, until a run does not pass.` : '';
   return (
     <ChangeDialog
       onClose={onClose}
       size="lg"
       title={`Run a drill on ${name}`}
-      description={`Its faults are real, and the cluster's own clients feel them too.${repeats}`}
+      description={`The drill injects real faults, which also affect the cluster's own clients.${repeats}`}
       verb="Run the drill"
       look="faultSolid"
       testId="preview-run"
@@ -105,11 +105,11 @@ function DrillDialog({
           accept: [
             commandsOf(preview).length > 0 && {
               label: 'Allow these commands',
-              hint: 'They run with the rights of your login. Synod cannot tell what they do.',
+              hint: 'The commands run with the permissions of your login. Synod cannot check what they do.',
             },
             preview.stopsWrites !== null && { label: 'Accept that writes stop' },
           ],
-          confirm: preview.deletesData !== null && { name, that: 'a node is deleted' },
+          confirm: preview.deletesData !== null && { name, that: 'a node will be deleted' },
           ...(preview.stopsWrites !== null && { verb: 'Run the drill and stop writes', look: 'dangerSolid' }),
         }),
       }}
@@ -145,7 +145,7 @@ function Consequences({ preview }: { preview: DrillPreview }) {
         ))}
       </ol>
       <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1 [&>dd]:text-dim [&>dt]:font-medium">
-        <dt>Passes with</dt>
+        <dt>Pass criteria</dt>
         <dd>{expects.join(' · ')}</dd>
         <dt>Aborted if</dt>
         <dd>{aborts.join(', or ')}</dd>
@@ -162,11 +162,11 @@ function commandsOf(preview: DrillPreview): (readonly [string, string])[] {
   return [
     ...stepCommands.flatMap(({ on, run, undo }, at) => [
       [`Command ${at + 1} runs on ${on}`, run] as const,
-      [`The undo of command ${at + 1}`, undo] as const,
+      [`To undo command ${at + 1}`, undo] as const,
     ]),
     ...commands.map(
       ({ probe, host, command }) =>
-        [`Probe ${probe} runs on ${host ?? "the console's computer"}, again and again`, command] as const,
+        [`Probe ${probe} runs repeatedly on ${host ?? "the console's computer"}`, command] as const,
     ),
   ];
 }

@@ -20,7 +20,7 @@ export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
       <p className="text-xs text-faint">Aborted if {preview.aborts.join(', or ')}.</p>
       {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
       {preview.refusals.length > 0 && (
-        <p className="text-xs text-bad">It cannot run now. {preview.refusals.join(' ')}</p>
+        <p className="text-xs text-bad">The drill cannot run now. {preview.refusals.join(' ')}</p>
       )}
       <p className="text-xs empty:hidden">{hintsFor(preview.remedies)}</p>
     </div>

@@ -37,7 +37,7 @@ export function DrillReports({
       <Card title="Reports" aside="newest first">
         <FailureNote failure={error} />
         {value?.length === 0 && <p className="text-dim">No drill has run on this cluster.</p>}
-        <ScrollRegion label="Reports of drills" className="max-h-96 overflow-y-auto">
+        <ScrollRegion label="Drill reports" className="max-h-96 overflow-y-auto">
           <ul className="grid grid-cols-[repeat(auto-fill,minmax(20rem,1fr))] gap-1.5" data-testid="drill-reports">
             {value?.map(({ operationId, drill, seed, verdict, summary, startedAtUnixMs }) => (
               <li key={operationId}>
@@ -72,14 +72,14 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
   return (
     <Card
       title="Results over time"
-      aside="a bar has the verdict of its whole run, and opens the report"
+      aside="each bar shows the verdict of the whole run; click it to open the report"
       testId="drill-trends"
     >
       <Table
         className="text-xs"
         rows={trends}
         columns={columns}
-        classes={{ drill: 'font-semibold', figure: 'text-dim', 'runs, oldest first': 'w-1/2' }}
+        classes={{ drill: 'font-semibold', metric: 'text-dim', 'runs, oldest first': 'w-1/2' }}
         keyOf={(one) => `${one.drill} ${one.figure}`}
         rowClass={(one) => !isFirst(one) && 'border-t-0'}
       />
@@ -92,7 +92,7 @@ function trendColumns(isFirst: (one: Trend) => boolean, onOpen: (id: string) => 
     drill: (one) => <span className={isFirst(one) ? '' : 'sr-only'}>{one.drill}</span>,
     passed: (one) =>
       isFirst(one) && `${one.points.filter(({ run }) => run.verdict === 'pass').length} of ${one.points.length}`,
-    figure: (one) => one.figure,
+    metric: (one) => one.figure,
     latest: (one) => time(one.latestMs),
     median: (one) => time(one.medianMs),
     worst: (one) => time(one.worstMs),

@@ -60,7 +60,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
     <div className="grid gap-3.5" data-testid="drills">
       <FailureNote failure={error} />
       {followedId !== null && (
-        <Card title="Drill" aside="faults while test clients work">
+        <Card title="Drill" aside="injects faults while test clients send requests">
           {series && <SeriesLine clusterId={clusterId} series={series} />}
           <DrillRunView key={followedId} operationId={followedId} onReport={setReportId} onClose={leaveRun} />
         </Card>
@@ -156,12 +156,12 @@ function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }
         </output>
         <p className="mr-auto text-dim">
           {state === 'ended'
-            ? `The first had seed ${firstSeed}.`
-            : `Now seed ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further run starts.' : 'Further runs start while this window is open.'}`}
+            ? `The first run used seed ${firstSeed}.`
+            : `The current seed is ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Further runs start while this window is open.'}`}
         </p>
         {state === 'running' && (
           <Button size="sm" onClick={() => changeSeries(clusterId, { state: 'last' })}>
-            End after this run
+            Stop after this run
           </Button>
         )}
       </div>

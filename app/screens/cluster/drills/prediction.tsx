@@ -45,10 +45,10 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
     <Card
       title="Prediction"
       testId="drill-prediction"
-      aside={isFetching ? <Busy className="h-4">{progress}</Busy> : 'by the simulator; no host is touched'}
+      aside={isFetching ? <Busy className="h-4">{progress}</Busy> : 'simulated; no host is affected'}
     >
       <FailureNote failure={error} />
-      {isValid === false && <p className="text-dim">The simulator runs as soon as the file is correct.</p>}
+      {isValid === false && <p className="text-dim">The simulator runs as soon as the file is valid.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
           <div>
@@ -72,7 +72,7 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
           <Expectations {...data.prediction} />
           <Steps {...data.prediction} />
           <WhatIfButton given={given} />
-          <Fold title="What the simulator assumes">
+          <Fold title="Simulator assumptions">
             <p className="text-xs text-dim">{data.prediction.limits.join(' ')}</p>
           </Fold>
         </div>
@@ -109,7 +109,7 @@ function Writes({ figures: { seconds }, faults }: Prediction) {
         })}
       </svg>
       <figcaption className="mt-1 text-xs text-faint">
-        Writes in each of {seconds.length} seconds, at most {most}. Faults are shaded.
+        Writes per second over {seconds.length} seconds, with a peak of {most}. Faults are shaded.
       </figcaption>
     </figure>
   );
@@ -127,7 +127,7 @@ function WhatIfButton({ given }: { given: GivenDrill }) {
         onClose={() => setOpen(false)}
         size="xl"
         title="What if"
-        description="The simulator tries this drill with other settings and layouts; no host is touched."
+        description="The simulator runs this drill with other settings and layouts; no host is affected."
       >
         <WhatIf given={given} />
       </Dialog>

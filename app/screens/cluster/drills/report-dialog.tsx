@@ -44,7 +44,7 @@ export function ReportDialog(props: {
             onClick: () => saveFile(`${file}.xml`, junit, 'application/xml'),
           },
           {
-            label: 'Save as page',
+            label: 'Save as HTML',
             look: 'primary',
             onClick: () => saveFile(`${file}.html`, value.page.html, 'text/html'),
           },

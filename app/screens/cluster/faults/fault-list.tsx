@@ -25,7 +25,7 @@ export function FaultList({ cluster }: { cluster: ClusterView }) {
     </ul>
   );
   return (
-    <Card title="Faults" aside="faults end by themselves, even without this console">
+    <Card title="Faults" aside="faults expire automatically, even without this console">
       {faults.length === 0 && <p className="text-dim">No faults.</p>}
       {list(faults.filter((fault) => !earlier.includes(fault)))}
       {earlier.length > 0 && (
@@ -61,7 +61,7 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
                 disabled={fault.state === 'healing'}
                 onClick={() => ask({ kind: 'heal', clusterId: cluster.clusterId, faultId: fault.faultId })}
               >
-                Heal this one…
+                Heal this fault…
               </Button>
             )}
           </span>
@@ -87,9 +87,9 @@ const stateWords: Record<FaultView['state'], string> = {
   active: 'Active',
   healing: 'Being healed',
   healed: 'Healed',
-  expired: 'Ended at its deadline',
+  expired: 'Expired',
   notInjected: 'Not injected',
-  unknown: 'Unknown: a node does not answer',
+  unknown: 'Unknown: a node does not respond',
 };
 
 function stateOf({ state, command }: FaultView): string {

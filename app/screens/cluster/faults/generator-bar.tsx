@@ -62,13 +62,13 @@ export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw
         {cluster.nodes.map((node) => (
           <MenuItem key={`mute ${node.nodeId}`} onClick={() => onDraw(mute(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
-            No node hears {node.name}
+            All links from {node.name}
           </MenuItem>
         ))}
         {cluster.nodes.map((node) => (
           <MenuItem key={`deafen ${node.nodeId}`} onClick={() => onDraw(deafen(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
-            {node.name} hears no node
+            All links to {node.name}
           </MenuItem>
         ))}
       </Menu>

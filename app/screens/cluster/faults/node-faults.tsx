@@ -49,7 +49,7 @@ export function ClientFaults({ cluster }: { cluster: ClusterView }) {
       />
       {layers.length > 1 && (
         <SelectField
-          label="Acts"
+          label="Applied"
           options={layers.map((value) => ({ value, label: layerWords[value] }))}
           value={fields.actsIn ?? layers[0]}
           onChange={(event) => setLayer(event.target.value)}

@@ -63,7 +63,7 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
       {chosen === null && (
         <p className="px-1 text-dim">
           Select a slot to see its value, which nodes have it, and which quorum chose it.
-          {shown > 0 && ' This one was the newest when the tab was opened:'}
+          {shown > 0 && ' This slot was the newest when the tab was opened:'}
         </p>
       )}
       {shown > 0 && <SlotDetailCard clusterId={clusterId} slot={shown} />}
@@ -90,7 +90,7 @@ function Notes({ acceptors }: { acceptors: readonly AcceptorView[] }) {
         ({ nodeId, name, reason }) =>
           reason !== null && (
             <p key={nodeId}>
-              <b className="font-medium text-text">{name}</b> is unknown: {reason}
+              The log of <b className="font-medium text-text">{name}</b> is unknown: {reason}
             </p>
           ),
       )}

@@ -71,7 +71,7 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   if (decidedBetween === null)
     return (
       <p className="text-dim">
-        The time of the decision is unknown: the log has no times, and this console was not running then.
+        The time of the decision is unknown: the log has no timestamps, and this console was not running then.
       </p>
     );
   const { afterUnixMs, byUnixMs } = decidedBetween;
@@ -122,7 +122,7 @@ function capital(text: string): string {
 /** The value of a slot. `from`: the node whose copy is shown. */
 function SlotValue({ value, from }: { value: ShownValue | null; from: string | null }) {
   if (value === null)
-    return <p className="text-dim">None of the nodes that answer has an undamaged copy of the value.</p>;
+    return <p className="text-dim">None of the responding nodes has an undamaged copy of the value.</p>;
   return (
     <div className="min-w-0">
       <h3 className="eyebrow mb-1">Value, from the disk of {from}</h3>

@@ -107,7 +107,7 @@ function EmptyLane({ acceptor, lane, from }: { acceptor: AcceptorView; lane: num
       className="pointer-events-none absolute left-2 rounded-sm bg-panel px-1.5 text-xs text-dim"
       style={{ top: 40 + lane * 36 + 17 }}
     >
-      {missing === null && 'does not answer'}
+      {missing === null && 'does not respond'}
       {missing !== null && (missing === from ? 'empty' : `← its log ends ${plural(missing, 'slot')} earlier`)}
     </span>
   );

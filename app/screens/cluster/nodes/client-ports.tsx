@@ -13,15 +13,15 @@ import { TableHead } from '../../../ui/table-head.tsx';
 
 const words: Readonly<Record<PathState, string>> = {
   untried: 'unknown',
-  notWatched: 'not watched',
-  ok: 'answers',
+  notWatched: 'not monitored',
+  ok: 'responds',
   dropped: '✕ times out',
   rejected: '✕ refused',
-  closed: '✕ closed at once',
+  closed: '✕ closed immediately',
   expired: '✕ certificate expired',
   unresolved: '✕ unknown name',
   untrusted: '✕ wrong certificate',
-  unanswered: '✕ no answer',
+  unanswered: '✕ no response',
 };
 
 /** Who reaches which client port. Each row shows the probes of one node, or of this console. */
@@ -34,7 +34,7 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
   const pathOf = (from: number, to: number) =>
     (reached ? clients.paths : []).find((path) => path.from === from && path.to === to);
   return (
-    <Card title="Client ports" aside="a new connection and a read, every few seconds">
+    <Card title="Client ports" aside="checked with a new connection and a read every few seconds">
       <div className="overflow-x-auto">
         <table className="w-full border-separate border-spacing-1">
           <TableHead
@@ -60,9 +60,9 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
       </div>
       {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
         <div className="mt-2 flex flex-wrap items-center gap-3 text-sm text-dim">
-          Closed on purpose? A path is watched again once it works.
+          If a path is closed on purpose, you can stop monitoring it. Monitoring resumes once the path works.
           <Button needsEngine disabled={unwatch.isPending} onClick={() => unwatch.mutate({ clusterId })}>
-            Stop watching the broken paths
+            Stop monitoring the broken paths
           </Button>
         </div>
       )}

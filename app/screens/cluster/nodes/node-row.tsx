@@ -28,7 +28,7 @@ export const columns = [
   'version',
   ['leader', '', `Ballot: ${etcdNames.ballot}`],
   ['last slot', '', etcdNames.chosen],
-  'hears',
+  'peers',
 ] as const;
 
 /** What a node reports, and below it what is wrong with it. */
@@ -117,7 +117,7 @@ function Service({
 }) {
   return (
     <>
-      {isFrozen ? 'no answer' : state}
+      {isFrozen ? 'no response' : state}
       <span className="text-2xs text-dim">
         {pid !== null && ` · pid ${pid}`}
         {restarts > 0 && ` · ${plural(restarts, 'restart')}`}

@@ -52,7 +52,7 @@ const rows: readonly { kind: MembersKind; title: string; verb: string; said: str
     kind: 'replace',
     title: 'Replace a node',
     verb: 'Replace',
-    said: 'Puts a new node, on the same host or another one, in place of a node that is dead or has damaged data.',
+    said: 'Replaces a node that is dead or has damaged data. The new node can be on the same host or another host.',
   },
   {
     kind: 'move',

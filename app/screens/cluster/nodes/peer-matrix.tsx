@@ -58,12 +58,12 @@ function PeerCell({ from, to, isCurrent }: { from: NodeView; to: NodeView; isCur
     );
   if (peer === undefined) return <td className={cn(shape, 'hatched text-unknown')}>unknown</td>;
   if (silent)
-    return <td className={cn(shape, 'border-dashed text-faint')}>{isHeard ? 'last heard' : '✕ was not heard'}</td>;
+    return <td className={cn(shape, 'border-dashed text-faint')}>{isHeard ? 'was connected' : '✕ had no contact'}</td>;
   if (!isHeard)
     return (
       <td className={cn(shape, 'border-dashed border-fault bg-faultwash text-fault')}>
-        ✕ {peer.heardMsAgo === null ? 'never heard' : `${formatAge(peer.heardMsAgo)} ago`}
+        ✕ {peer.heardMsAgo === null ? 'no contact yet' : `${formatAge(peer.heardMsAgo)} ago`}
       </td>
     );
-  return <td className={shape}>{peer.roundTripMs === null ? 'heard' : formatDuration(peer.roundTripMs)}</td>;
+  return <td className={shape}>{peer.roundTripMs === null ? 'connected' : formatDuration(peer.roundTripMs)}</td>;
 }

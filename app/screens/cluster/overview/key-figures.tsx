@@ -80,8 +80,8 @@ function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: Figure
   const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
   const last = isLater ? { createdAtUnixMs: lastAtUnixMs, isKnownOnly: false } : byHand;
   const isUnknown = last === undefined && (backups === undefined || (isOn && lastAtUnixMs === undefined));
-  const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still in its place';
-  const usual = last === undefined ? none : last.isKnownOnly ? 'maybe stale' : '';
+  const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still available';
+  const usual = last === undefined ? none : last.isKnownOnly ? 'may be stale' : '';
   const note = trouble ? (trouble.condition === 'backupFailed' ? 'failing' : 'overdue') : usual;
   return (
     <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>

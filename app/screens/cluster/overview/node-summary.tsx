@@ -21,7 +21,7 @@ const columns = [
   ['role', 'w-[18%]'],
   ['last slot', 'w-[10%]', etcdNames.chosen],
   ['lag', 'w-[10%]', 'Chosen slots that the node still lacks'],
-  ['disk sync', 'w-[9%]', 'Time of an fsync, p99'],
+  ['disk sync', 'w-[9%]', 'fsync latency, p99'],
   ['CPU', 'w-[12%]'],
   ['memory', 'w-[12%]'],
   ['disk used', 'w-[12%]'],

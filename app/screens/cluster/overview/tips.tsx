@@ -11,7 +11,7 @@ import { plural } from '../../../words/format.ts';
 const keyTips = {
   onlyHere: {
     cause: 'This computer has the only copy of the CA key.',
-    nextStep: 'If it is lost, all clients will need new files.',
+    nextStep: 'If the key is lost, all clients will need new files.',
     label: 'Export the CA key…',
     dialog: 'exportKeys',
   },

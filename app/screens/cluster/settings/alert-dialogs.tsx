@@ -48,7 +48,10 @@ export function SilenceDialog(props: ClusterDialogProps) {
       verb="Silence"
       change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
     >
-      <p>What is still wrong when the silence ends is reported then. The silence of one host never covers an outage.</p>
+      <p>
+        Problems that remain when the silence ends are reported then. Silencing a single host never suppresses an outage
+        alert.
+      </p>
       <SelectField
         label="Alerts about"
         options={[{ value: '', label: 'Everything' }, ...nodes]}
@@ -56,7 +59,7 @@ export function SilenceDialog(props: ClusterDialogProps) {
         onChange={(event) => setHostId(event.target.value)}
       />
       <TextField
-        label="For"
+        label="Duration"
         hint="such as 30m or 2h"
         problem={typeof forMs === 'number' ? null : forMs.message}
         value={duration}
@@ -75,20 +78,20 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
   return (
     <AlertChangeDialog
       {...props}
-      title={`Alerts of ${props.cluster.name}`}
+      title={`Alert settings for ${props.cluster.name}`}
       verb="Change"
       change={typeof afterMs === 'number' && problem === undefined ? { kind: 'configure', afterMs, consoleUrl } : null}
     >
       <TextField
         label="Report a problem after"
-        hint="A node that is down gets six times as long, so that a restart is not reported."
+        hint="For a node that is down, the delay is six times as long, so that a restart is not reported."
         problem={typeof afterMs === 'number' ? null : afterMs.message}
         value={after}
         onChange={(event) => setAfter(event.target.value)}
       />
       <TextField
         label="Address of a served console"
-        hint="Messages link to it. Empty: they link to the desktop application."
+        hint="Alerts link to this address. If it is empty, they link to the desktop application."
         problem={problem}
         value={url}
         onChange={(event) => setUrl(event.target.value)}
@@ -107,14 +110,15 @@ export const kindLabels: Readonly<Record<Kind, string>> = {
 };
 
 const meanings: Readonly<Record<Kind, string>> = {
-  alertmanager: 'The nodes send to its API v2, and repeat an alert while it fires.',
-  webhook: 'The nodes post to a chat tool, or to anything that reads what Alertmanager posts.',
-  mail: 'The nodes send one mail when a problem has begun, and one when it is over.',
-  heartbeat: 'A node calls it once a minute while clients are served, so that a dead site is noticed by its silence.',
+  alertmanager: 'The nodes send alerts to the Alertmanager v2 API, and repeat an alert while it fires.',
+  webhook: 'The nodes post to a chat tool, or to any service that accepts the Alertmanager webhook format.',
+  mail: 'The nodes send an email when a problem starts and another when it is resolved.',
+  heartbeat:
+    'A node requests this URL once per minute while clients are served, so the receiver can detect a site failure when the requests stop.',
 };
 
 const formats = [
-  { value: '', label: 'By its address' },
+  { value: '', label: 'Detect from the URL' },
   ...webhookFormats.map((value) => ({ value, label: formatLabels[value] })),
 ];
 
@@ -159,21 +163,21 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
       {kind === 'mail' ? (
         <div className="grid grid-cols-2 gap-3">
           <TextField label="To" hint="separated by commas or semicolons" {...field('to')} />
-          <TextField label="From" hint="empty: the first recipient" {...field('from')} />
+          <TextField label="From" hint="default: the first recipient" {...field('from')} />
           <TextField label="Mail server" hint={SMTP_FORMS} className="col-span-2" {...field('smtp')} />
-          <TextField label="User" hint="empty: no login" {...field('user')} />
+          <TextField label="User" hint="leave empty for no login" {...field('user')} />
           <TextField label="Password" type="password" {...field('password')} />
         </div>
       ) : (
         <div className="grid grid-cols-2 gap-3">
           <TextField
             label="URL"
-            hint="It may hold a token, so only its host is shown afterwards."
+            hint="The URL may contain a token, so only its host is shown afterwards."
             className="col-span-2"
             {...field('url')}
           />
-          <TextField label="Token" type="password" hint="empty: none" {...field('token')} />
-          <TextField label="Header for the token" hint="empty: it is a bearer token" {...field('header')} />
+          <TextField label="Token" type="password" hint="optional" {...field('token')} />
+          <TextField label="Header for the token" hint="leave empty to send a bearer token" {...field('header')} />
         </div>
       )}
       {kind === 'webhook' && (
@@ -185,7 +189,12 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
         />
       )}
       <TextField label="Name" placeholder={kind} {...field('name')} />
-      <AreaField label="Own CA" hint="PEM. Empty: the public ones." style={{ height: 56 }} {...field('ca')} />
+      <AreaField
+        label="Custom CA"
+        hint="PEM format. Leave empty to use the public CAs."
+        style={{ height: 56 }}
+        {...field('ca')}
+      />
     </AlertChangeDialog>
   );
 }
@@ -210,22 +219,22 @@ export function ProxyDialog(props: ClusterDialogProps) {
   return (
     <AlertChangeDialog
       {...props}
-      title={`Proxy of ${name}`}
+      title={`Proxy for ${name}`}
       verb={proxy === null ? 'Remove' : 'Change'}
       change={proxy === undefined ? null : { kind: 'proxy', proxy }}
     >
       <p>
-        The nodes reach webhooks, Alertmanager, heartbeats and S3 through it. Mail and traffic between nodes never take
-        it.
+        The nodes reach webhooks, Alertmanager, heartbeats and S3 through this proxy. Mail and traffic between nodes
+        never use it.
       </p>
-      <TextField label="URL" hint="http://HOST:PORT; empty: no proxy" {...field('url')} />
+      <TextField label="URL" hint="http://HOST:PORT; leave empty for no proxy" {...field('url')} />
       <TextField label="Except for" hint={EXCEPTION_FORMS} {...field('except')} />
       <div className="grid grid-cols-2 gap-3">
-        <TextField label="User" hint="empty: no login" {...field('user')} />
+        <TextField label="User" hint="leave empty for no login" {...field('user')} />
         <TextField
           label="Password"
           type="password"
-          hint={keepsPassword ? 'empty: as it is' : 'kept as a secret'}
+          hint={keepsPassword ? 'leave empty to keep the current password' : 'stored as a secret'}
           {...field('password')}
         />
       </div>

@@ -52,7 +52,8 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
     >
       {!hasReceivers && (
         <p className="text-dim">
-          Nobody is told of trouble while no console runs. The nodes can send alerts to Alertmanager, a chat or mail.
+          You are not notified of problems while no console is running. The nodes can send alerts to Alertmanager, a
+          chat tool or an email address.
         </p>
       )}
       <ul>
@@ -92,7 +93,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           verb="Remove"
           change={{ kind: 'remove', name: asked.name }}
         >
-          <p>The nodes send nothing more to it, and its secret is deleted from the hosts.</p>
+          <p>The nodes stop sending to this receiver, and its secret is deleted from the hosts.</p>
         </AlertChangeDialog>
       )}
       {asked?.dialog === 'endSilence' && (
@@ -102,7 +103,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           verb="End"
           change={{ kind: 'silence', forMs: null, hostId: asked.hostId }}
         >
-          <p>What is still wrong is reported at once.</p>
+          <p>Any remaining problems are reported immediately.</p>
         </AlertChangeDialog>
       )}
     </Card>
@@ -124,7 +125,7 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
         </p>
         {failures.map(({ node, reason, sinceUnixMs }) => (
           <p key={node} className="text-xs text-bad">
-            Not reached from {node} since {formatDateTime(sinceUnixMs)}: {reason}.
+            Delivery from {node} has been failing since {formatDateTime(sinceUnixMs)}: {reason}.
           </p>
         ))}
         <output className="block text-xs">

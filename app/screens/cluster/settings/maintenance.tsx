@@ -9,7 +9,8 @@ import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { ProxyDialog } from './alert-dialogs.tsx';
 
-const NO_WAY_BACK = 'Large writes were made, so there is no way back to a release without them.';
+const NO_WAY_BACK =
+  'The cluster has accepted large writes, so it cannot be downgraded to a release that does not support them.';
 
 export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const [isProxyOpen, setProxyOpen] = useState(false);
@@ -76,16 +77,16 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           onClick={() => setProxyOpen(true)}
         />
         <WorkRow
-          title="The cluster as a file"
+          title="Cluster file"
           verb="Show"
-          said="Hosts, addresses, labels and settings as YAML. Save it, or apply a changed one."
+          said="Hosts, addresses, labels and settings as YAML. Save the file, or apply an edited version."
           testId="maintain-file"
           onClick={() => openClusterDialog('file', clusterId)}
         />
         <WorkRow
           title="Restart nodes one by one"
           verb="Restart"
-          said="Followers first. The leader hands over and restarts last."
+          said="Followers restart first. The leader transfers leadership and restarts last."
           testId="maintain-restart"
           onClick={() => openClusterDialog('restart', clusterId)}
         />

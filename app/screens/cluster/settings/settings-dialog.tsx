@@ -40,7 +40,7 @@ export function RecordChangesDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<TypedSettings>({ recordChanges: 'on' });
   const settings = settingsChangeOf(typed);
   return (
-    <SaveThenApply {...props} title={`Record the changes of ${name}`} change={settings && { settings }}>
+    <SaveThenApply {...props} title={`Record changes in ${name}`} change={settings && { settings }}>
       <SettingsFields names={['recordChanges']} before={before} typed={typed} onChange={setTyped} />
     </SaveThenApply>
   );
@@ -56,7 +56,7 @@ function SaveThenApply(
   return (
     <ChangeDialog
       {...dialog}
-      description="Save leads to the plan. No host is changed before you apply it."
+      description="Saving shows the plan. No host is changed until you apply the plan."
       verb="Save"
       runsOnEnter
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
@@ -74,7 +74,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
     <ChangeDialog
       onClose={onClose}
       size="xl"
-      title={`Apply the plan of ${cluster.name}`}
+      title={`Apply the plan for ${cluster.name}`}
       verb="Apply this plan"
       closeLabel="Close"
       retry={PLAN_THE_REST}
@@ -114,7 +114,7 @@ export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onC
       />
       <TextField
         label="Election timeout, ms"
-        hint="how long the leader may be silent before the others elect a new one; at least three heartbeats"
+        hint="how long the leader may be silent before the others elect a new leader; at least three heartbeats"
         problem={typeof electionTimeoutMs === 'number' ? null : electionTimeoutMs.message}
         value={election}
         onChange={(event) => setElection(event.target.value)}

@@ -56,7 +56,7 @@ function AuditCard({ cluster }: { cluster: ClusterView }) {
   );
   const aside = (
     <a href={formatRoute({ screen: 'audit' })} className="text-accent hover:underline">
-      audit of the fleet
+      fleet audit log
     </a>
   );
   return (
@@ -82,7 +82,9 @@ function UpgradeCard() {
     <Card title="Upgrade" aside={<RunbookLink runbook="upgrade-gone-wrong" isShort />}>
       <p>
         This console installs release <span className="font-mono text-xs">{release}</span>.{' '}
-        <span className="text-dim">If a node runs another one, applying the plan upgrades the nodes one by one.</span>
+        <span className="text-dim">
+          If a node runs a different release, applying the plan upgrades the nodes one by one.
+        </span>
       </p>
     </Card>
   );

@@ -42,32 +42,32 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
         <span className="flex items-center gap-2">
           <Age at={dataUpdatedAt === 0 ? null : engineTime(dataUpdatedAt)} />
           <Button needsEngine size="sm" disabled={isFetching} onClick={again}>
-            {isFetching ? 'Asking hosts…' : 'Refresh'}
+            {isFetching ? 'Querying hosts…' : 'Refresh'}
           </Button>
         </span>
       }
     >
       <FailureNote failure={failure} />
       {shared === null ? (
-        failure === null && <p className="text-dim">Asking the hosts…</p>
+        failure === null && <p className="text-dim">Querying the hosts…</p>
       ) : (
         <ul className="grid gap-2">
           <LockLine shared={shared} />
           {shared.behind === null && !hasMajorityAnswered(shared) ? (
             <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-              Too few hosts answered to tell whether this console knows the last change.
+              Too few hosts responded to determine whether this console has the latest change.
             </Line>
           ) : shared.behind === null ? (
             <Line icon={<CircleCheck aria-hidden className="mt-0.5 size-4 text-ok" />}>
               {shared.record === null
                 ? 'The hosts have no record yet. The next operation writes it.'
-                : 'This console knows the last change.'}
+                : 'This console has the latest change.'}
             </Line>
           ) : (
             <li className="grid justify-items-start gap-2">
               <FailureNote failure={shared.behind} className="w-full" />
               <Button needsEngine look="primary" data-testid="take-over" onClick={() => setAdopting(true)}>
-                Read the current record and take it over…
+                Read and adopt the current record…
               </Button>
             </li>
           )}
@@ -93,7 +93,7 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock === null && !hasMajorityAnswered(shared))
     return (
       <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        Too few hosts answered to tell whether another console is changing the cluster.
+        Too few hosts responded to determine whether another console is changing the cluster.
       </Line>
     );
   if (lock === null || lock.state === 'expired')

@@ -70,7 +70,7 @@ export function ClusterMenu({ cluster: { clusterId, name } }: { cluster: Cluster
   return (
     <Menu
       trigger={
-        <Button size="icon" className="size-8" aria-label={`More on ${name}`}>
+        <Button size="icon" className="size-8" aria-label={`More actions for ${name}`}>
           <EllipsisVertical aria-hidden className="size-4" />
         </Button>
       }

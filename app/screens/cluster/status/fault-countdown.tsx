@@ -13,7 +13,7 @@ export function FaultCountdown({ cluster }: { cluster: ClusterView }) {
     <p data-testid="fault-banner" className="flex items-center gap-1.5 whitespace-nowrap text-fault">
       <Zap aria-hidden className="size-3.5" />
       <span className="inline-block first-letter:uppercase">
-        {second === undefined ? `${faultName(first.kind)} ends` : `${holding.length} faults end`} in
+        {second === undefined ? `${faultName(first.kind)} expires` : `${holding.length} faults expire`} in
       </span>
       <Countdown to={Math.max(...holding.map(({ healsAtUnixMs }) => healsAtUnixMs))} className="font-semibold" />
     </p>

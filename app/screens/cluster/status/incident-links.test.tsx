@@ -20,5 +20,5 @@ it('mentions the unsearched periods of a cluster without incidents', () => {
       </QueryClientProvider>,
     );
   expect(shown('c-00000001')).toContain('not been searched');
-  expect(shown('c-00000002')).toContain('No incident is known.');
+  expect(shown('c-00000002')).toContain('No known incidents.');
 });

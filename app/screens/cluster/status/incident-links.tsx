@@ -42,11 +42,10 @@ export function OpenIncident({ cluster }: { cluster: ClusterView }) {
 
 function NoIncident({ clusterId }: { clusterId: string }) {
   const { data = [] } = useQuery(calls.incidents.unsearched.queryOptions({ refetchInterval: REFRESH_MS }));
-  if (!data.some((period) => period.clusterId === clusterId))
-    return <p className="text-faint">No incident is known.</p>;
+  if (!data.some((period) => period.clusterId === clusterId)) return <p className="text-faint">No known incidents.</p>;
   return (
     <p className="truncate text-faint">
-      No incident is known, but{' '}
+      No known incidents, but{' '}
       <a href={formatRoute({ screen: 'incidents', clusterId })} className="text-accent underline">
         some periods have not been searched
       </a>

@@ -85,7 +85,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           <Prose text={cause ?? health.detail} />
         </p>
         {cause !== null && hasNoMargin(cluster.quorum) && (
-          <p className="shrink-0 text-base font-semibold text-warn">No further node may fail.</p>
+          <p className="shrink-0 text-base font-semibold text-warn">No further failure is tolerated.</p>
         )}
         {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
         {(level !== 'ok' || (health.points?.length ?? 0) > 1) && <StatusDetails cluster={cluster} />}

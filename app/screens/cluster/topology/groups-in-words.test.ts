@@ -17,11 +17,13 @@ const said = (states: Record<string, LinkState>, others = false) =>
   });
 
 it('does not count an unknown link as up', () => {
-  expect(said({})).toBe('All nodes hear each other, directly or through other nodes.');
-  expect(said({}, true)).toBe('All other nodes hear each other, directly or through other nodes.');
+  expect(said({})).toBe('All nodes can reach each other, directly or through other nodes.');
+  expect(said({}, true)).toBe('All other nodes can reach each other, directly or through other nodes.');
   const all = { '1>2': 'unknown', '2>1': 'unknown', '1>3': 'unknown', '3>1': 'unknown' } as const;
-  expect(said({ ...all, '2>3': 'unknown', '3>2': 'unknown' })).toBe('It is unknown which nodes hear each other.');
-  expect(said({ '1>3': 'unknown', '2>3': 'unknown' })).toBe('node-1 and node-2 hear each other; the rest is unknown.');
+  expect(said({ ...all, '2>3': 'unknown', '3>2': 'unknown' })).toBe('It is unknown which nodes can reach each other.');
+  expect(said({ '1>3': 'unknown', '2>3': 'unknown' })).toBe(
+    'node-1 and node-2 can reach each other; the rest is unknown.',
+  );
 });
 
 it('names the groups that are certainly separated', () => {

@@ -16,7 +16,7 @@ export function groupsInWords(at: {
   const notUp = links.filter(({ state }) => state !== 'up');
   const certain = groupsOf(slots, notUp);
   if (certain.length === 1)
-    return `All ${others ? 'other nodes' : 'nodes'} hear each other, directly or through other nodes.`;
+    return `All ${others ? 'other nodes' : 'nodes'} can reach each other, directly or through other nodes.`;
   const possible = groupsOf(
     slots,
     notUp.filter(({ state }) => state !== 'unknown'),
@@ -24,8 +24,8 @@ export function groupsInWords(at: {
   const named = certain.map((group) => group.map(nameOf));
   // Unknown links could connect some of these groups.
   if (possible.length === certain.length) return `Split: ${groupsTitle(named)}.`;
-  const known = named.filter((group) => group.length > 1).map((group) => `${listed(group)} hear each other`);
+  const known = named.filter((group) => group.length > 1).map((group) => `${listed(group)} can reach each other`);
   return known.length === 0
-    ? 'It is unknown which nodes hear each other.'
+    ? 'It is unknown which nodes can reach each other.'
     : `${known.join('; ')}; the rest is unknown.`;
 }

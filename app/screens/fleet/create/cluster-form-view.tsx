@@ -15,7 +15,7 @@ import { HostChoice } from '../host-choice.tsx';
 
 const places = {
   home: 'In ~/.synod of the login user. Needs no other permissions.',
-  system: 'In system folders, run by systemd as the user synod. Needs root or sudo on each host.',
+  system: 'In system directories, run by systemd as the user synod. Needs root or sudo on each host.',
 };
 
 export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: readonly HostView[] }) {
@@ -32,10 +32,10 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
       />
       <HostChoice hosts={hosts} chosen={fields.hostIds} onChange={(hostIds) => set({ hostIds })} />
       <div>
-        <p className="mb-1 text-xs font-medium text-dim">Install location</p>
+        <p className="mb-1 text-xs font-medium text-dim">Installation mode</p>
         <div className="flex items-center gap-3">
           <Segmented
-            label="Install location"
+            label="Installation mode"
             value={fields.place}
             onChange={(place) => set({ place })}
             options={[
@@ -46,13 +46,13 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <p className="text-xs text-faint">{places[fields.place]}</p>
         </div>
       </div>
-      <Fold title="Data folder and ports" testId="more-of-cluster">
+      <Fold title="Data directory and ports" testId="more-of-cluster">
         <div className="grid gap-3">
           <DataFolders form={form} hosts={hosts} />
           <NodePortFields placeholder="automatic" ports={form.fields} onChange={form.set} />
         </div>
       </Fold>
-      <Fold title="Compaction, quota, metrics and further names" testId="settings-of-cluster">
+      <Fold title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
         <SettingsFields
           before={newClusterSettings}
           typed={fields.settings}
@@ -64,10 +64,10 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
           <CertificateFilesField
             multiple
-            label="Further CAs, whose clients are admitted"
+            label="Additional trusted client CAs"
             hint={
               fields.clientCas.length === 0
-                ? 'Of a chain, only the lowest CA is trusted.'
+                ? 'If a file contains a chain, only the lowest CA is trusted.'
                 : `Files chosen: ${fields.clientCas.length}.`
             }
             onChange={(clientCas) => set({ clientCas })}
@@ -86,9 +86,9 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
   return (
     <div className="grid gap-2">
       <TextField
-        label="Data folder on each host"
+        label="Data directory on each host"
         placeholder="default"
-        hint="An absolute path. The folder must exist."
+        hint="An absolute path. The directory must exist."
         problem={folderProblem(fields.folder)}
         value={fields.folder}
         onChange={(event) => set({ folder: event.target.value })}
@@ -105,14 +105,14 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
             if (!event.target.checked) set({ folders: {} });
           }}
         />
-        Use different folders on some hosts
+        Use different directories on some hosts
       </label>
       {isEach && (
         <div className="grid grid-cols-2 gap-3">
           {chosen.map((host) => (
             <TextField
               key={host.hostId}
-              label={`Folder on ${host.name}`}
+              label={`Directory on ${host.name}`}
               placeholder={fields.folder === '' ? 'default' : fields.folder}
               problem={folderProblem(fields.folders[host.hostId] ?? '')}
               value={fields.folders[host.hostId] ?? ''}

@@ -27,14 +27,14 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const hosts = useHosts();
   const form = useClusterForm();
   const description =
-    'The new cluster gets the keys, leases and users of a backup, a moment, or a snapshot of etcd. The old cluster is not changed.';
+    'The new cluster gets the keys, leases and users from a backup, a point in time or an etcd snapshot. The old cluster is not changed.';
   const frame = { onClose, size: 'lg', description } as const;
   if (!hasFile || path === null)
     return (
       <Dialog
         {...frame}
         open
-        title={`Restore a ${kind}`}
+        title={`Restore a ${kind === 'moment' ? 'point in time' : kind}`}
         buttons={[
           { label: 'Cancel', onClick: onClose },
           {
@@ -54,7 +54,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <VerifiedView verified={verified} />
           <CheckField
             label="Raise the revision and compact the history"
-            hint="Clients that have seen later revisions then read again. Without this, their watches miss changes."
+            hint="Clients that have seen later revisions then reload their data. Without this option, their watches miss changes."
             checked={raises}
             onChange={setRaises}
           />

@@ -14,6 +14,6 @@ function rowOf(state: HostView['reachability']['state']): string {
 }
 
 it('does not say of a reachable host that it has not answered, while its first node is installed', () => {
-  expect(rowOf('reachable')).toContain('It has sent no figures yet.');
-  expect(rowOf('unreachable')).toContain('No answer yet.');
+  expect(rowOf('reachable')).toContain('The host has sent no metrics yet.');
+  expect(rowOf('unreachable')).toContain('No response yet.');
 });

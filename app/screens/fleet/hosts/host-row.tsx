@@ -149,10 +149,10 @@ function Silence({ host }: { host: HostView }) {
   return (
     <>
       {atUnixMs === null ? (
-        'No answer yet.'
+        'No response yet.'
       ) : (
         <span className="font-medium text-text">
-          Last answer <Ago at={atUnixMs} />. The figures are from then.
+          Last response <Ago at={atUnixMs} />. The metrics are from that time.
         </span>
       )}{' '}
       {failure?.message}
@@ -186,7 +186,7 @@ function reasonOf({ host, told, isHeard }: Pick<HostRowProps, 'host' | 'told' | 
   if (isUnsampled(host)) return failure?.message ?? null;
   const hasNoSample = knownOfHost(host).atUnixMs === null;
   // Samples come from the agent, which is installed with the first node.
-  if (state === 'reachable' && hasNoSample && failure === null) return 'It has sent no figures yet.';
+  if (state === 'reachable' && hasNoSample && failure === null) return 'The host has sent no metrics yet.';
   const isNew = state === 'connecting' && hasNoSample;
   if (!isHeard && !isNew) return <Silence host={host} />;
   const [worst, ...others] = told.reasons;

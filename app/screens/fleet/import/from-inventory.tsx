@@ -54,7 +54,7 @@ export function FromInventory(choosing: Choosing) {
             label="Inventory"
             className="flex-1"
             placeholder="~/ansible/hosts.ini"
-            hint="INI, YAML, or a folder of them, with the group_vars and host_vars beside it."
+            hint="An INI or YAML file, or a directory of such files. Adjacent group_vars and host_vars are also read."
             {...field('path')}
           />
           <Button needsEngine type="submit" className="mt-5" disabled={reading.isPending}>
@@ -62,7 +62,7 @@ export function FromInventory(choosing: Choosing) {
           </Button>
         </div>
         <Fold
-          title={`User, key, jump hosts, working folder and labels${others.length > 0 ? ' (to be corrected)' : ''}`}
+          title={`User, key, jump hosts, working directory and labels${others.length > 0 ? ' (to be corrected)' : ''}`}
         >
           <div className="grid grid-cols-2 gap-3">
             <TextField label="User" placeholder="as in the inventory" {...field('user')} />
@@ -74,9 +74,9 @@ export function FromInventory(choosing: Choosing) {
               {...field('via')}
             />
             <TextField
-              label="Working folder"
-              placeholder="the inventory's folder"
-              hint="Where you run Ansible: for paths of keys, and more group_vars."
+              label="Working directory"
+              placeholder="the inventory's directory"
+              hint="The directory where you run Ansible. It is used to find key files and additional group_vars."
               {...field('workingFolder')}
             />
             <TextField
@@ -114,9 +114,9 @@ function Relabel({ offered }: { offered: readonly InventoryHost[] }) {
   return (
     <>
       <p className="flex items-center justify-between gap-3 text-dim">
-        The inventory has other labels for {plural(changes.length, 'host')} in the fleet.
+        The inventory has different labels for {plural(changes.length, 'host')} in the fleet.
         <Button needsEngine size="sm" disabled={relabel.isPending} onClick={() => relabel.mutate()}>
-          Take its labels
+          Use inventory labels
         </Button>
       </p>
       <FailureNote failure={relabel.error} />

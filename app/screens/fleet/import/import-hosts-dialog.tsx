@@ -48,7 +48,7 @@ export function ImportHostsDialog(props: {
       onClose={props.onClose}
       size="lg"
       title="Import hosts"
-      description="From a file on the computer where Synod runs, with their users, keys and jump hosts. Nothing is changed on them."
+      description="Imports hosts from a file on the computer where Synod runs, with their users, keys and jump hosts. Nothing is changed on the hosts."
       verb={`Import ${plural(chosen.length, 'host')}`}
       formButton={{ label: 'Type an address instead…', look: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}
@@ -101,7 +101,7 @@ function FromConfiguration(choosing: Choosing) {
       {configured && (
         <OfferedHosts
           label="Hosts in the SSH configuration"
-          whenEmpty="~/.ssh/config names no hosts. Patterns such as “Host *” do not count."
+          whenEmpty="~/.ssh/config lists no hosts. Patterns such as “Host *” are not imported."
           offer={{ hosts: configured, skipped, groups: [], warnings: [] }}
           {...choosing}
         />

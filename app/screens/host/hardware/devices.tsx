@@ -22,12 +22,7 @@ const BRANCH =
 export function Storage({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
   const section = devices ? { found: devices, unknown: null } : null;
   return (
-    <SectionCard
-      title="What the data lies on"
-      section={section}
-      at={devicesAtUnixMs ?? null}
-      none="This host has no node."
-    >
+    <SectionCard title="Storage devices" section={section} at={devicesAtUnixMs ?? null} none="This host has no node.">
       <div className="grid gap-3" data-testid="storage-chain">
         {devices?.map(({ dataDir, layers }) => (
           <section key={dataDir} aria-label={dataDir}>
@@ -86,10 +81,10 @@ export function Cards({ details: { devices, devicesAtUnixMs, reasons } }: { deta
   const cards = devices?.[0]?.cards;
   return (
     <SectionCard
-      title="Network cards"
+      title="Network interfaces"
       section={cards ? { found: cards, unknown: null } : null}
       at={devicesAtUnixMs ?? null}
-      none="The kernel shows no network card, as in a container."
+      none="The kernel reports no physical network interface, which is typical of a container."
     >
       <Table
         data-testid="network-cards"

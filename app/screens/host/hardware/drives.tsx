@@ -40,7 +40,7 @@ export function Drives(props: { host: HostView; details: HostHealth; onAccepted:
           <span className="flex items-baseline gap-2">
             <AcceptDrives host={props.host} isOffered={changed} onAccepted={props.onAccepted} />
             <span>
-              read every ten minutes, last
+              read every ten minutes, last read
               <Age at={at} />
             </span>
           </span>
@@ -71,7 +71,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         <ChangeDialog
           onClose={() => setOpen(false)}
           size="sm"
-          title={`Accept the current values of the drives and cards of ${host.name}?`}
+          title={`Accept the current values of the drives and network interfaces of ${host.name}?`}
           verb="Accept"
           testId="accept-drives"
           order={{ hostId: host.hostId }}
@@ -81,8 +81,8 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         >
           <p>
             From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
-            remain listed as findings. The nodes on this host do the same and forget drives, paths and links that are
-            gone and earlier speeds, so their alerts about these changes end.
+            remain listed as findings. The nodes on this host also reset their baselines. They forget earlier speeds and
+            any missing drives, paths and links, which resolves their alerts about these changes.
           </p>
         </ChangeDialog>
       )}

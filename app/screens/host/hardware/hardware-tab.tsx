@@ -72,7 +72,7 @@ function inWords({ corrected, uncorrected }: { corrected: number; uncorrected: n
 function NodeWatches({ details: { watches } }: { details: HostHealth }) {
   if (!watches?.length) return null;
   return (
-    <Card title="While no console runs">
+    <Card title="Monitoring without a console">
       <ul className="grid gap-2.5" data-testid="node-watches">
         {watches.map((watch) => (
           <li key={watch.nodeId} className="grid gap-1.5">
@@ -111,7 +111,7 @@ function Raids({ section, at }: { section: Hardware['raids'] | null; at: number 
 
 function stateOf({ isActive, disks, working, action, progressRatio }: Raid): string {
   if (!isActive) return 'is not active';
-  const counted = disks === null || working === null ? 'active' : `${working} of ${disks} disks work`;
+  const counted = disks === null || working === null ? 'active' : `${working} of ${disks} disks working`;
   const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
   return action === null ? counted : `${counted}; ${action}${done}`;
 }

@@ -6,13 +6,13 @@ import { Card } from '../../../ui/card.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 
 const ASK_EVERY_MS = 10_000;
-const titles = { cpu: 'CPU', memory: 'Memory', disk: 'Writes to disks' };
+const titles = { cpu: 'CPU', memory: 'Memory', disk: 'Disk writes' };
 
 export function BusiestPrograms({ hostId }: { hostId: string }) {
   const { data, isError } = useQuery(
     calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_EVERY_MS }),
   );
-  const unknown = isError ? 'The engine does not answer.' : data?.unknown;
+  const unknown = isError ? 'The engine does not respond.' : data?.unknown;
   return (
     <Card title="Busiest programs now" testId="busiest-programs">
       {unknown ? (

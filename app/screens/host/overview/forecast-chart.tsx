@@ -20,7 +20,7 @@ export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
   // In whole hours, so that a slightly different forecast needs no new request.
   const lengthMs = Math.ceil(filling.observedMs / 3_600_000) * 3_600_000;
   const recording = useRecording([series], { kind: 'latest', lengthMs });
-  if (recording === null) return <p className="text-dim">Loading its history…</p>;
+  if (recording === null) return <p className="text-dim">Loading the disk's history…</p>;
   const curve = forecastCurve(recording.rows, series, filling);
   const [first, last] = [curve[0], curve.at(-1)];
   if (first === undefined || last === undefined)

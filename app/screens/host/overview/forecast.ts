@@ -18,6 +18,6 @@ export function forecastInWords(forecast: Forecast, nowUnixMs: number): Forecast
   const between = earliest === latest ? '' : ` (${earliest} to ${latest})`;
   return {
     text: `in about ${about}${between}`,
-    basis: `If it keeps growing as in the last ${formatDuration(observedMs)}.`,
+    basis: `Assumes that usage keeps growing as it did in the last ${formatDuration(observedMs)}.`,
   };
 }

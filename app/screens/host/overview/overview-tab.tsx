@@ -66,7 +66,7 @@ function FillingDisks({ details }: { details: HostHealth | null }) {
     if (forecast.kind !== 'fills') return null;
     const words = forecastInWords(forecast, now);
     return (
-      <Card key={mountPoint} title={`${mountPoint} is full ${words.text}`} testId="filling-disk">
+      <Card key={mountPoint} title={`${mountPoint} will be full ${words.text}`} testId="filling-disk">
         <p className="mb-1 text-xs text-dim">{words.basis}</p>
         <Suspense fallback={<p className="text-dim">Loading…</p>}>
           <ForecastChart hostId={details.hostId} mountPoint={mountPoint} filling={forecast} />
@@ -87,7 +87,7 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
     >
       {!heard && (
         <p className="text-dim">
-          <Unknown /> The host does not answer, so it cannot be checked.
+          <Unknown /> The host does not respond, so it cannot be checked.
         </p>
       )}
       {heard && health.reasons.length === 0 && <p className="text-dim">No problems found.</p>}

@@ -31,7 +31,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       preview={{
         button: { label: 'Show the consequences', testId: 'host-change-show' },
         ask: calls.hosts.previewChange.call,
-        busy: 'Testing the login. Nothing is changed…',
+        busy: 'Testing the login without making changes…',
         render: (found) => (
           <>
             <Objections {...found} />
@@ -74,7 +74,7 @@ export function ChangedView({ name, done }: { name: string; done: HostChanged })
         <FollowedOperation key={operationId} operationId={operationId} />
       ))}
       <Sentences items={done.waiting} hints={hintsFor(done.remedies)} tone="warning" />
-      {done.operationIds.length === 0 && <p>{name} is now reached this way.</p>}
+      {done.operationIds.length === 0 && <p>Synod now connects to {name} with these settings.</p>}
     </>
   );
 }

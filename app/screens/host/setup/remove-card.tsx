@@ -15,7 +15,7 @@ export function RemoveCard({ host }: { host: HostView }) {
   return (
     <Card title="Remove from the fleet">
       <div className="grid gap-3">
-        <p className="text-dim">Also for hosts that are lost, or that another host will replace.</p>
+        <p className="text-dim">You can also remove a host that is lost, or that another host will replace.</p>
         <Button
           needsEngine
           look="danger"
@@ -53,7 +53,7 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
       look="danger"
       testId="host-remove-run"
-      confirm={isGone && { name: host.name, that: 'its files are never cleaned up' }}
+      confirm={isGone && { name: host.name, that: 'its files will never be cleaned up' }}
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
       run={(order, { confirmName }) =>
         calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))
@@ -96,7 +96,7 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
       <p>
         {isOnly
           ? `${name}, the only node of ${cluster.name}, is on this host. Add another node to the cluster first, or destroy the cluster.`
-          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. That also works if this host never answers again.`}
+          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. That also works if this host never responds again.`}
       </p>
       <div className="flex gap-2">
         <Button needsEngine data-testid="host-replace-node" onClick={() => onAsk('replace')}>
@@ -117,8 +117,8 @@ function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: str
   if (isReached && cluster.lifecycle === 'destroying')
     return `${still} Destroy ${cluster.name} again on its screen. That cleans up ${host}.`;
   return isReached
-    ? `${still} The host answers, so delete them first.`
-    : `${still} If ${host} is lost, you can remove it anyway. If it comes back, clean it up by hand.`;
+    ? `${still} The host responds, so delete them first.`
+    : `${still} If ${host} is lost, you can remove it anyway. If it comes back, clean it up manually.`;
 }
 
 interface Carried {

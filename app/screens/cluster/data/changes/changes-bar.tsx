@@ -37,7 +37,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
       <div className="flex items-start gap-3">
         <TextField
           type="search"
-          label="By"
+          label="Author"
           placeholder="exact user or address"
           maxLength={500}
           className="w-44"

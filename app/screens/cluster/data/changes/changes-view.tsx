@@ -121,7 +121,7 @@ export function ChangesView(source: Source) {
             <span className="ml-auto truncate">
               revision {formatCount(first.revision)}, {readAt && <Ago at={readAt.unixMs} />}
             </span>
-            <IconAction label="Read again" needsEngine disabled={list.isFetching} onClick={readAgain}>
+            <IconAction label="Refresh" needsEngine disabled={list.isFetching} onClick={readAgain}>
               <RotateCw aria-hidden className="size-3.5" />
             </IconAction>
           </Foot>
@@ -157,10 +157,10 @@ function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeLis
 function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
   const none = pages.some(({ unread }) => unread)
     ? NONE_IN_THE_REST
-    : `No ${isFiltered(filter) ? 'such ' : ''}change is in the history.`;
+    : `No ${isFiltered(filter) ? 'matching ' : ''}changes were found in the history.`;
   return [
     pages.every(({ changes }) => changes.length === 0) && none,
-    pages.some(({ hasUnrecorded }) => hasUnrecorded) && 'Changes without a recorded time and author are left out.',
+    pages.some(({ hasUnrecorded }) => hasUnrecorded) && 'Changes without a recorded time and author are not shown.',
   ]
     .filter(Boolean)
     .join(' ');
@@ -174,8 +174,10 @@ function NotRecording({ cluster }: { cluster: ClusterView }) {
     <div className="flex items-center gap-2 border-b border-line bg-accentwash px-3.5 py-2" data-testid="not-recording">
       <Info aria-hidden className="size-4 shrink-0 text-accent" />
       <p className="min-w-0 flex-1">
-        {cluster.name} does not record the time and author of changes. They can still be listed and undone.{' '}
-        {isPending ? 'The setting “Record changes” waits for an apply.' : 'The setting is “Record changes”.'}
+        {cluster.name} does not record the time and author of changes. Changes can still be listed and undone.{' '}
+        {isPending
+          ? 'The setting “Record changes” has not been applied yet.'
+          : 'To record the time and author, turn on “Record changes”.'}
       </p>
       <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'settings', clusterId)}>
         {isPending ? 'Review the plan…' : 'Change the setting…'}

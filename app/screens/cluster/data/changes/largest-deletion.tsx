@@ -32,7 +32,7 @@ export function LargestDeletion(props: {
         <span className="text-dim">Largest deletion:</span> <ChangeSentence change={change} />
       </p>
       {isSettled ? (
-        <span className="shrink-0 text-dim">Nothing of it is left to undo.</span>
+        <span className="shrink-0 text-dim">Nothing is left to undo.</span>
       ) : (
         <Button needsEngine size="sm" look="primary" disabled={!onUndo} onClick={() => onUndo?.(revision)}>
           <Undo2 aria-hidden className="size-3.5" /> Undo…

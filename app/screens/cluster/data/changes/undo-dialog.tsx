@@ -68,7 +68,7 @@ export function UndoDialog(props: {
       onClose={props.onClose}
       title={form === null ? 'Undo' : 'Undo the changes since a time'}
       verb="Undo"
-      note="This makes new writes, and can be undone too. Writes after this preview are kept."
+      note="An undo creates new writes and can be reverted. Writes made after this preview are kept."
       testId="undo-run"
       asksWhy
       order={question && { clusterId, ...question, seen, archive }}
@@ -83,7 +83,7 @@ export function UndoDialog(props: {
           mayRun: plan.total > 0,
           confirm: form !== null &&
             question?.prefix === '' &&
-            plan.total > 0 && { name: cluster.clusterName, that: 'keys of any prefix go back' },
+            plan.total > 0 && { name: cluster.clusterName, that: 'keys under any prefix will be reverted' },
         }),
         render: (preview) => <Preview {...{ preview, clusterId }} />,
       }}
@@ -94,12 +94,12 @@ export function UndoDialog(props: {
       resultButtons={({ plan, last }, { startOver }) => [
         last !== null &&
           last.revisions.length > 0 && {
-            label: 'Take this undo back…',
+            label: 'Revert this undo…',
             isAside: true,
             onClick: () => props.onOther({ prefix: '', spans: last.revisions }),
           },
         last?.next !== null && {
-          label: 'Show what is left',
+          label: 'Show remaining keys',
           look: 'primary',
           onClick: () => {
             setSeen(plan.seen);
@@ -116,12 +116,12 @@ export function UndoDialog(props: {
 
 function verbOf({ total }: UndoPlan, tallies: UndoTallies): string {
   if (total === 0) return 'Undo';
-  return `${tallies.returns.count === total ? 'Bring back' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
+  return `${tallies.returns.count === total ? 'Restore' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
 }
 
 const groups = {
-  returns: { title: 'to bring back', effect: 'were deleted' },
-  changes: { title: 'to change', effect: 'get their earlier value' },
+  returns: { title: 'to restore', effect: 'were deleted' },
+  changes: { title: 'to change', effect: 'revert to their earlier value' },
   goes: { title: 'to delete', effect: 'did not exist before' },
 };
 
@@ -149,10 +149,10 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
       )}
       {same > 0 && (
         <p className="text-dim">
-          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} as before already.
+          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} already in the earlier state.
         </p>
       )}
-      {plan.total + same + keysLeft(tallies) === 0 && <p className="text-dim">No such key was changed.</p>}
+      {plan.total + same + keysLeft(tallies) === 0 && <p className="text-dim">No matching key was changed.</p>}
       <Sentences tone="warning" items={warnings} />
     </>
   );

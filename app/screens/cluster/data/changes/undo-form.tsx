@@ -55,7 +55,7 @@ export function useQuestion(undoing: Undoing): Question {
         problem={problem}
         {...prefix}
       />
-      <TextField label="By" placeholder="anybody" maxLength={500} className="w-40" {...by} />
+      <TextField label="Author" placeholder="anyone" maxLength={500} className="w-40" {...by} />
       <div className="shrink-0 pt-[26px]">
         <CheckField label="Only deletions" checked={onlyDeletions} onChange={setOnlyDeletions} />
       </div>

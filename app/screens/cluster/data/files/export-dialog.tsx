@@ -35,13 +35,13 @@ export function ExportDialog(
     }
     const name = `${cluster}-${prefix.slice(0, 60)}-${last.revision}.json`.replace(/[^\w.]+/g, '-');
     saveFile(name, new Blob(parts), 'application/json');
-    return `Exported ${plural(last.keys, 'key')} of revision ${formatCount(last.revision)} as ${name}.`;
+    return `Exported ${plural(last.keys, 'key')} at revision ${formatCount(last.revision)} as ${name}.`;
   };
   return (
     <ChangeDialog
       onClose={props.onClose}
       title={`Export keys of ${cluster}${revision === null ? '' : ` at revision ${formatCount(revision)}`}`}
-      description="A JSON file with keys and values of one revision, also binary ones. It has no history, users or roles: a backup has those."
+      description="Creates a JSON file with the keys and values at one revision, including binary data. To include history, users and roles, take a backup instead."
       verb="Export"
       testId="export-run"
       order={keyProblem(prefix) === null ? prefix : null}
@@ -63,11 +63,13 @@ export function ExportDialog(
       {props.shown?.isFiltered && (
         <Sentences
           tone="warning"
-          items={['The search does not apply. To export deleted keys, go to a revision before their deletion.']}
+          items={[
+            'The search filter does not apply to the export. To export deleted keys, go to a revision before their deletion.',
+          ]}
         />
       )}
       {asKnownBy !== null && (
-        <Sentences tone="warning" items={['The keys are read from one node only, and may be old.']} />
+        <Sentences tone="warning" items={['The keys are read from one node only, and may be stale.']} />
       )}
     </ChangeDialog>
   );

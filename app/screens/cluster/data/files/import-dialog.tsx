@@ -59,7 +59,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       size="lg"
       onClose={onClose}
       title={`Import keys into ${clusterName}`}
-      description="From a file that an export made. No key is deleted."
+      description="Imports keys from an exported file. No key is deleted."
       verb="Import"
       look={overwrite ? 'dangerSolid' : 'primary'}
       testId="import-run"
@@ -77,7 +77,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
               <CheckField
-                label={`Overwrite ${plural(plan.tallies.different, 'key')} with another value`}
+                label={`Overwrite ${plural(plan.tallies.different, 'key')} with a different value`}
                 hint="The import stops at a key that a client has written since this preview. A key keeps its lease."
                 checked={overwrite}
                 onChange={setOverwrite}
@@ -86,7 +86,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             {plan.leased > 0 && (
               <CheckField
                 label={`Also import ${plural(plan.leased, 'key')} that had a lease`}
-                hint="New ones get no lease and never expire. A lock among them would be held for good."
+                hint="New keys get no lease and never expire. An imported lock would be held forever."
                 checked={withLeased}
                 onChange={setWithLeased}
               />
@@ -99,7 +99,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       onStop={() => (isStopped.current = true)}
       renderResult={progress}
       resultButtons={(_, { startOver }) => [
-        through !== standing?.total && { label: 'Show what is left', look: 'primary', onClick: startOver },
+        through !== standing?.total && { label: 'Show remaining keys', look: 'primary', onClick: startOver },
       ]}
     >
       <TextField
@@ -142,12 +142,12 @@ function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boole
   const groups = [
     { title: 'new', effect: 'will be created', count: tallies.missing, keys: plan.missing },
     {
-      title: 'with another value',
+      title: 'with a different value',
       effect: overwrite ? 'will be overwritten' : 'will stay as they are',
       count: tallies.different,
       keys: plan.different,
     },
-    { title: 'the same', effect: 'need no write', count: tallies.same, keys: [] },
+    { title: 'identical', effect: 'need no write', count: tallies.same, keys: [] },
   ];
   return <KeyGroups testId="import-preview" groups={groups} />;
 }

@@ -23,7 +23,7 @@ import { useSelected, WindowList } from './window-list.tsx';
 
 const words = {
   label: 'Leases',
-  filter: 'Filter by id or key',
+  filter: 'Filter by ID or key',
   nothing: 'No client has a lease. A lease deletes its keys when its client stops renewing it.',
   count: (total: number) => `${plural(total, 'lease')}, oldest first`,
 };
@@ -102,7 +102,7 @@ function LeaseDetail({
         <h2 className="mr-auto font-semibold">
           Lease <span className="font-mono">{lease}</span>
         </h2>
-        <CopyButton label="Copy the id" text={lease} />
+        <CopyButton label="Copy the ID" text={lease} />
         <Button
           needsEngine
           size="sm"
@@ -115,7 +115,9 @@ function LeaseDetail({
       </header>
       <FailureNote failure={error} />
       {found === undefined && error === null && <Busy>Reading…</Busy>}
-      {found === null && <p className="text-dim">This lease has ended, and its keys are deleted.</p>}
+      {found === null && (
+        <p className="text-dim">This lease has expired or was revoked, and its keys have been deleted.</p>
+      )}
       {found && (
         <>
           <Facts
@@ -140,7 +142,12 @@ function LeaseDetail({
           )}
           {data?.locks.map(({ name, kind, holder }) => (
             <p key={name} className="truncate">
-              {holder.lease !== lease ? 'It waits for' : kind === 'lock' ? 'It holds' : 'It leads'} the {kind}{' '}
+              {holder.lease !== lease
+                ? 'This lease is waiting for'
+                : kind === 'lock'
+                  ? 'This lease holds'
+                  : 'This lease leads'}{' '}
+              the {kind}{' '}
               <a className="font-mono text-xs text-accent underline" href={linkToLock(clusterId, name)}>
                 {name}
               </a>
@@ -148,7 +155,7 @@ function LeaseDetail({
           ))}
           {found.keyCount > 0 && (
             <ScrollRegion
-              label="Keys of the lease"
+              label="Keys attached to the lease"
               className="min-h-0 overflow-y-auto rounded-lg border border-line bg-bg px-3 py-2 -outline-offset-2"
             >
               {found.keys.map((key) => (

@@ -24,7 +24,7 @@ const words = {
   label: 'Locks and elections',
   filter: 'Filter by name',
   nothing:
-    'No client holds a lock or leads an election. They are recognised by keys that end with the id of their lease, as etcd’s clients write them.',
+    'No client holds a lock or leads an election. Synod recognises locks and elections by keys that end with their lease ID, which is how etcd clients write them.',
   count: (total: number) => (total === 1 ? '1 lock or election' : `${formatCount(total)} locks and elections`),
 };
 const icons = { lock: Lock, election: Crown };
@@ -111,7 +111,7 @@ function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
       </Button>
       <span className="flex items-center text-xs text-dim">
         <TimeLeft secondsLeft={one.secondsLeft} grantedSeconds={one.grantedSeconds} />
-        <span className="truncate">asked at revision {formatCount(one.createRevision)}</span>
+        <span className="truncate">requested at revision {formatCount(one.createRevision)}</span>
       </span>
     </li>
   );
@@ -127,16 +127,18 @@ function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
       </h2>
       <FailureNote failure={error} />
       {data === undefined && error === null && <Busy>Reading…</Busy>}
-      {error === null && data?.total === 0 && <p className="text-dim">Nobody holds it or waits for it now.</p>}
+      {error === null && data?.total === 0 && (
+        <p className="text-dim">There is currently no holder, and no client is waiting.</p>
+      )}
       {lock && (
         <ScrollRegion label="Holder and queue" className="min-h-0 overflow-y-auto -outline-offset-2">
           <ol className="grid gap-1.5">
             {place(lock.holder, lock.kind === 'lock' ? 'Holder' : 'Leader')}
             {lock.queue.map((one, at) => place(one, at === 0 ? 'Next' : `No. ${at + 1}`))}
           </ol>
-          {lock.waiting === 0 && <p className="mt-2 text-dim">Nobody waits.</p>}
+          {lock.waiting === 0 && <p className="mt-2 text-dim">No client is waiting.</p>}
           {lock.waiting > lock.queue.length && (
-            <p className="mt-2 text-dim">{formatCount(lock.waiting - lock.queue.length)} more wait.</p>
+            <p className="mt-2 text-dim">{formatCount(lock.waiting - lock.queue.length)} more waiting.</p>
           )}
         </ScrollRegion>
       )}

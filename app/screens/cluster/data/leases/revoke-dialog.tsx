@@ -26,10 +26,12 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
         ask: calls.leases.get.call,
         follows: 'cluster',
         terms: ({ found }) =>
-          found ? { confirm: { name: end, called: `${end}, the end of its id,` }, asksWhy: true } : { mayRun: false },
+          found
+            ? { confirm: { name: end, called: `${end}, the end of the lease ID,` }, asksWhy: true }
+            : { mayRun: false },
         render: ({ found, revocation }) =>
           found === null ? (
-            <p className="text-dim">This lease has ended already.</p>
+            <p className="text-dim">This lease has already expired or been revoked.</p>
           ) : (
             <>
               <InOrder runs={revocation.runs} />
@@ -46,7 +48,7 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
 export function DeletedKeys({ keys, keyCount }: { keys: readonly string[]; keyCount: number }) {
   if (keyCount === 0) return null;
   return (
-    <ul aria-label="Keys that are deleted" className="rounded-lg border border-line bg-bg px-3 py-2">
+    <ul aria-label="Keys that will be deleted" className="rounded-lg border border-line bg-bg px-3 py-2">
       {keys.slice(0, SHOWN_KEYS).map((key) => (
         <li key={key} className="flex">
           <RowName text={key} />

@@ -34,7 +34,7 @@ export function Difference({ asked, className }: { asked: KeyDiffRequest; classN
           </span>
         ))}
       </pre>
-      {data.isCut && <p className="px-3 pt-1 text-xs text-faint">The difference is longer than what is shown.</p>}
+      {data.isCut && <p className="px-3 pt-1 text-xs text-faint">The difference is too long to show in full.</p>}
     </ScrollRegion>
   );
 }

@@ -39,8 +39,8 @@ export function RestoreDialog({
       {...keyChange}
       size="lg"
       onClose={props.onClose}
-      title={isDeleted ? 'Bring back a deleted key' : 'Go back to an earlier value'}
-      verb={isDeleted ? 'Bring it back' : 'Go back'}
+      title={isDeleted ? 'Restore a deleted key' : 'Revert to an earlier value'}
+      verb={isDeleted ? 'Restore' : 'Revert'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
       run={(order, { why }) => calls.kv.restore.call({ ...order, why, archive }).finally(readAgain)}
       onDone={props.onRestored}
@@ -61,7 +61,7 @@ export function RestoreDialog({
       }
     >
       <p>
-        <b className="font-mono [overflow-wrap:anywhere]">{key}</b> gets the value of revision{' '}
+        <b className="font-mono [overflow-wrap:anywhere]">{key}</b> will be set to its value at revision{' '}
         {formatCount(version.revision)}. This is a new write: watchers see it, and the history is kept.
       </p>
       <Difference
