@@ -209,7 +209,7 @@ export class LiveFleet {
       history.record(clock(), { observedClusters, hosts, besides });
     } catch (error) {
       // A failure must not stop the recording. It tries again in the next second.
-      log.error({ err: error }, 'second not recorded');
+      log.error({ err: error }, 'could not record the metrics for this second');
     }
     this.#changed();
   }

@@ -144,11 +144,11 @@ export class Player {
   #handOver(target: number): string {
     const cluster = this.#cluster;
     this.#insist(
-      'the handover',
+      'the leadership transfer',
       () => cluster.leader?.transfer(target),
       () => cluster.leader?.member === target,
     );
-    return `${cluster.nameOf(target)} leads`;
+    return `${cluster.nameOf(target)} is the leader`;
   }
 
   #handOverFrom(member: number): void {
@@ -179,7 +179,7 @@ export class Player {
     const cluster = this.#cluster;
     const { configId } = cluster.configuration;
     this.#insist(
-      'the change of members',
+      'the membership change',
       () => cluster.leader?.reconfigure(change),
       () => cluster.configuration.configId > configId,
     );

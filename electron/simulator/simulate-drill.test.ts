@@ -104,7 +104,7 @@ it('changes members', () => {
 });
 
 it.each([
-  ['abort: {nodes down: 1}', 'more than 1 of the nodes did not answer'],
+  ['abort: {nodes down: 1}', 'more than 1 of the nodes did not respond'],
   ['abort: {errors: 20 %}', 'more than 20 % of the last 100 requests failed'],
   ['abort: {leader changes: 0}', 'leader changes exceeded 0'],
   ['abort: {write gap: 2 s}', 'nothing was written for 2 s'],
@@ -122,7 +122,9 @@ it('lets the fault of the last step last', () => {
 
 it('names the nodes that are down from the start', () => {
   const voters = defaultModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
-  expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(/^Down in the cluster.*: node-3\.$/);
+  expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(
+    /^These nodes are down in the cluster.*: node-3\.$/,
+  );
 });
 
 it('takes labels as targets, also those of a node that the drill adds', () => {

@@ -82,7 +82,7 @@ function playSteps(
       const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
       const isOverruled = model.isLeaderChosen && done.length === 0 && step.verb === 'failover';
-      const outcome = isOverruled ? 'left out for the chosen leader' : player.make(move);
+      const outcome = isOverruled ? 'skipped because a leader was specified' : player.make(move);
       if (outcome === null) skipped.push(step.name);
       done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome: outcome ?? 'not simulated' });
     }
@@ -90,8 +90,8 @@ function playSteps(
     if (error instanceof Ended) return error;
     throw error;
   }
-  if (drill.load) return new Ended('unknown', 'the simulator cannot make the load');
-  return skipped.length === 0 ? null : new Ended('unknown', 'the simulator cannot do all steps');
+  if (drill.load) return new Ended('unknown', 'the simulator cannot generate the load');
+  return skipped.length === 0 ? null : new Ended('unknown', 'the simulator cannot run all steps');
 }
 
 function leftOutOf({ load, expect, probes }: Drill): string[] {
@@ -113,8 +113,10 @@ function limitsOf(model: ClusterModel, skipped: readonly string[]): string[] {
   ];
   const down = voters.filter(({ isDown }) => isDown).map(({ name }) => name);
   return [
-    ...(down.length > 0 ? [`Down in the cluster, and so in the simulator: ${down.join(', ')}.`] : []),
-    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, start of a node ${formatDuration(START_MS)}.`,
+    ...(down.length > 0
+      ? [`These nodes are down in the cluster, so they are also down in the simulator: ${down.join(', ')}.`]
+      : []),
+    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, node startup ${formatDuration(START_MS)}.`,
     `Not simulated: ${lacking.join('; ')}.`,
   ];
 }

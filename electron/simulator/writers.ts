@@ -54,7 +54,7 @@ export class Writers {
     if (this.#faults.holds(node.member, 'cutClients')) {
       const calledAtMs = world.nowMs;
       while (world.nowMs < calledAtMs + CALL_TIMEOUT_MS) yield;
-      this.log.failed({ kind: 'timeout', message: 'no answer' }, calledAtMs);
+      this.log.failed({ kind: 'timeout', message: 'no response' }, calledAtMs);
       return false;
     }
     const call = node.call(key, isWrite);
@@ -63,7 +63,7 @@ export class Writers {
     node.abandon(call);
     if (call.returned) this.log.answered({ calledAt: call.calledAtMs, returnedAt: call.returned.atMs, isWrite });
     else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' }, call.calledAtMs);
-    else this.log.failed({ kind: 'timeout', message: 'no answer' }, call.calledAtMs);
+    else this.log.failed({ kind: 'timeout', message: 'no response' }, call.calledAtMs);
     return call.returned !== null;
   }
 }

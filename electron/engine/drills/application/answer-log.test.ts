@@ -14,13 +14,13 @@ const STATES: Record<string, Answer['state']> = { '.': 'good', x: 'bad', '?': 'u
 // One attempt a second, which takes 100 ms. The steps begin at "|".
 it.each([
   ['xxx.|...', 'always good', true, false],
-  ['.|xx.xx.', 'bad for 2.1 s (4.2 s in all)', true, false],
+  ['.|xx.xx.', 'bad for 2.1 s (4.2 s in total)', true, false],
   ['.|xxx.', 'bad for 3.1 s', false, false],
   ['.|xxxx.', 'bad for 4.1 s', false, true],
-  ['.|.x', 'bad for 100 ms and still after the healing', false, false],
-  ['.|x??x.', 'not seen good for 4.1 s', null, true],
-  ['.|?.', 'not seen good for 1.1 s', true, false],
-  ['.|.?', 'not seen good after the healing', null, false],
+  ['.|.x', 'bad for 100 ms and still bad after healing', false, false],
+  ['.|x??x.', 'no success seen for 4.1 s', null, true],
+  ['.|?.', 'no success seen for 1.1 s', true, false],
+  ['.|.?', 'no success seen after healing', null, false],
   ['xxx', 'unknown', null, false],
 ])('judges %s as %s', (story, seen, holds, aborts) => {
   const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
@@ -72,7 +72,7 @@ it('counts an attempt that still hangs, for the abort and in the report', async 
   nowMs = 11_000;
   expect(application.notGoodMs.get('db')).toBe(11_000);
   application.finish({ healedAtMs: 0, hasWaited: true });
-  expect(application.figures()[0]?.outages).toMatchObject([{ state: 'bad', detail: 'no answer for 11 s' }]);
+  expect(application.figures()[0]?.outages).toMatchObject([{ state: 'bad', detail: 'no response for 11 s' }]);
 });
 
 it.each([
@@ -80,16 +80,16 @@ it.each([
   ['name: first, run: x', 'two probes are called'],
   ['name: b', 'exactly one of'],
   ['name: b, run: x, tcp: "a:1"', 'exactly one of'],
-  ['name: b, tcp: "a:65536"', 'with its port'],
-  ['name: b, tcp: "a:1", on: db1', '"on" is not known'],
-  ['name: b, http: "ftp://a"', 'begins with http'],
-  ['name: b, http: "http://me:secret@a"', 'cannot hold a login'],
-  ['name: b, run: ! pg_isready', 'begins with "!"'],
+  ['name: b, tcp: "a:65536"', 'with a port'],
+  ['name: b, tcp: "a:1", on: db1', '"on" is not valid'],
+  ['name: b, http: "ftp://a"', 'starts with http'],
+  ['name: b, http: "http://me:secret@a"', 'must not contain credentials'],
+  ['name: b, run: ! pg_isready', 'starts with "!"'],
   ['name: b, run: [ -f x ]', 'in quotes'],
   ['name: b, run: "a\\rb"', 'invisible'],
-  ['name: b, run: x, on: ""', 'not empty'],
-  ['name: b, run: x, every: 1 ms', '100 ms at least'],
-  ['name: b, promql: up', 'which values are good'],
+  ['name: b, run: x, on: ""', 'non-empty'],
+  ['name: b, run: x, every: 1 ms', 'at least 100 ms'],
+  ['name: b, promql: up', 'specify the acceptable values'],
   ['name: b, promql: up, at most: few', 'a number'],
 ])('refuses the probe %s', (probe, reason) => {
   expect(() => drillWith('name: first, run: x', probe)).toThrow(reason);

@@ -70,7 +70,7 @@ export class AnswerLog {
 
   /** Counts the time that an attempt has waited for its answer, if that is late. */
   addWait(wait: Period): void {
-    const detail = `no answer for ${formatDuration(lengthOf(wait))}`;
+    const detail = `no response for ${formatDuration(lengthOf(wait))}`;
     if (this.#isLate(wait)) this.#count({ ...wait, state: this.#lateState, detail });
   }
 

@@ -53,7 +53,7 @@ export class Application {
       if (log.falseStarts >= FIRST_ATTEMPTS && log.last?.state !== 'good')
         throw new Ended(
           'aborted',
-          `probe ${probe.name} is not good before the first fault (${log.last?.detail}). No step was done. Check the application, and the probe in line ${probe.line}`,
+          `probe ${probe.name} did not succeed before the first fault (${log.last?.detail}). No steps were run. Check the application and the probe on line ${probe.line}`,
         );
     this.#hasBegun = this.isGoodSince(0);
     if (this.#hasBegun) for (const { log } of this.#asked) log.begin();
@@ -75,10 +75,10 @@ export class Application {
       const last = log.last !== null && log.last.fromMs >= healedAtMs ? log.last : null;
       asked.afterHealing = last !== null && (hasWaited || last.state === 'good') ? last.state : 'unknown';
       return asked.afterHealing === 'good'
-        ? { holds: true, text: `Probe ${probe.name} is good after the healing.` }
+        ? { holds: true, text: `Probe ${probe.name} succeeded after healing.` }
         : {
             holds: false,
-            text: `Probe ${probe.name} was not seen good after the healing${last ? ` (${last.detail})` : ''}.`,
+            text: `Probe ${probe.name} was not seen to succeed after healing${last ? ` (${last.detail})` : ''}.`,
           };
     });
   }

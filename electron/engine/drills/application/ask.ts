@@ -30,7 +30,7 @@ interface Attempt extends AskParts {
 
 const GOOD: Answer = { state: 'good', detail: '' };
 const bad = (detail: string): Answer => ({ state: 'bad', detail });
-const tooLate = (ms: number) => `no answer within ${formatDuration(ms)}`;
+const tooLate = (ms: number) => `no response within ${formatDuration(ms)}`;
 
 /** Never rejects. */
 export async function ask({ question, timeoutMs }: AppProbe, parts: AskParts, stopped: AbortSignal): Promise<Answer> {
@@ -97,7 +97,7 @@ async function askCommand(question: QuestionOf<'run'>, attempt: Attempt): Promis
   if (exitCode === question.exitCode) return judgeContent(stdout, question.contains);
   if (host !== null && exitCode === TIMED_OUT) return bad(tooLate(attempt.timeoutMs));
   const [said] = stderr.trim().split(/\r?\n/);
-  return bad(`${exitCode === null ? 'ended by a signal' : `exit code ${exitCode}`}${said ? `: ${said}` : ''}`);
+  return bad(`${exitCode === null ? 'terminated by a signal' : `exit code ${exitCode}`}${said ? `: ${said}` : ''}`);
 }
 
 /** The host enforces the timeout, whatever happens to the console. The exit code is printed, to tell it from that of SSH. */
@@ -121,10 +121,10 @@ async function askPrometheus(
   const outside = values.find((value) => value < atLeast || value > atMost);
   if (outside !== undefined) return bad(`the value is ${outside}`);
   return values.length === 0 || values.some(Number.isNaN)
-    ? { state: 'unknown', detail: 'the query has no value' }
+    ? { state: 'unknown', detail: 'the query returned no value' }
     : GOOD;
 }
 
 function judgeContent(content: string, wanted: string | null): Answer {
-  return wanted === null || content.includes(wanted) ? GOOD : bad(`the answer lacks "${wanted}"`);
+  return wanted === null || content.includes(wanted) ? GOOD : bad(`the response does not contain "${wanted}"`);
 }

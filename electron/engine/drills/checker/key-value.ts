@@ -108,7 +108,7 @@ function describeState(state: KeyState | null): string {
 function describeOutput(output: KeyValueOutput): string {
   if (output.kind === 'get' || output.kind === 'notSwapped') {
     const text = describeState(output.found);
-    return output.kind === 'get' ? text : `not so: ${text}`;
+    return output.kind === 'get' ? text : `comparison failed: ${text}`;
   }
   if (output.kind === 'delete' && !output.deleted) return 'nothing to delete';
   return `${output.kind === 'swapped' ? 'done' : 'ok'} at revision ${output.revision}`;

@@ -45,7 +45,7 @@ export function checkLinearizable<State extends object, Input, Output>(
 ): Verdict {
   const { verdict, steps } = new Search(model, history, maxSteps).run();
   if (verdict === 'ok') return { kind: 'ok', steps };
-  if (verdict === 'unknown') return { kind: 'unknown', why: `no answer within ${maxSteps} steps`, steps };
+  if (verdict === 'unknown') return { kind: 'unknown', why: `no result within ${maxSteps} steps`, steps };
   const fewest = unexplainable(model, history, 2 * steps + 1_000_000);
   const calls = fewest.map((op) => Object.assign({ text: model.describe(op.input, op.returned?.output) }, op));
   return { kind: 'violation', window: fewest.map((op) => lineOf(model, op)), calls, steps };

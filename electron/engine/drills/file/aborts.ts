@@ -45,7 +45,7 @@ export const abortKinds = {
   'leader changes': (given, key) =>
     above('leaderChanges', given.count(key, 0, MAX_LEADER_CHANGES), `leader changes exceeded ${given.text(key)}`),
   'nodes down': (given, key) =>
-    above('nodesDown', given.count(key, 0, 31), `more than ${given.text(key)} of the nodes did not answer`),
+    above('nodesDown', given.count(key, 0, 31), `more than ${given.text(key)} of the nodes did not respond`),
 } satisfies Record<string, (given: Entries, key: string) => AbortCondition>;
 
 export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
@@ -59,6 +59,6 @@ export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
 
 export function abortsOf({ name, abortAfterMs }: AppProbe): AbortCondition[] {
   if (abortAfterMs === null) return [];
-  const text = `probe ${name} was not good${abortAfterMs === 0 ? '' : ` for ${formatDuration(abortAfterMs)}`}`;
+  const text = `probe ${name} did not succeed${abortAfterMs === 0 ? '' : ` for ${formatDuration(abortAfterMs)}`}`;
   return [{ text, isMet: ({ notGoodMs }) => (notGoodMs?.get(name) ?? 0) > abortAfterMs }];
 }

@@ -54,7 +54,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
     const [, ipv6, address = ipv6, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d+)$/i.exec(given.literal('tcp')) ?? [];
     const port = Number(digits);
     if (address !== undefined && port >= 1 && port <= 65_535) return { kind: 'tcp', address, port };
-    return given.refuse('tcp', '"tcp" is an address with its port, such as db1:5432 or "[fd00::1]:5432".');
+    return given.refuse('tcp', '"tcp" must be an address with a port, such as db1:5432 or "[fd00::1]:5432".');
   },
   run: (given) => {
     const command = commandIn(given, 'run');
@@ -63,7 +63,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
   },
   promql: (given) => {
     if (!given.has('at least') && !given.has('at most'))
-      given.refuse('promql', 'say which values are good, with "at least" or "at most".');
+      given.refuse('promql', 'specify the acceptable values with "at least" or "at most".');
     const atLeast = given.has('at least') ? given.number('at least') : Number.NEGATIVE_INFINITY;
     const atMost = given.has('at most') ? given.number('at most') : Number.POSITIVE_INFINITY;
     if (atLeast > atMost) given.refuse('at most', '"at most" is below "at least".');
@@ -75,30 +75,34 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
 function urlIn(given: Entries, key: string): string {
   const url = URL.parse(given.literal(key));
   if (url === null || !['http:', 'https:'].includes(url.protocol))
-    return given.refuse(key, `"${key}" is a URL that begins with http:// or https://.`);
+    return given.refuse(key, `"${key}" must be a URL that starts with http:// or https://.`);
   if (url.username || url.password)
-    given.refuse(key, 'reports show this URL, so it cannot hold a login. Use "run" with a program that has its own.');
+    given.refuse(
+      key,
+      'this URL appears in reports, so it must not contain credentials. Use "run" with a program that has its own credentials.',
+    );
   return url.href;
 }
 
 export function readProbes(file: Entries): AppProbe[] {
   if (!file.has('probes')) return [];
   const probes: AppProbe[] = [];
-  for (const given of file.list('probes', 'a probe has entries such as "name: shop" and "tcp: db1:5432".')) {
+  for (const given of file.list('probes', 'a probe must have entries such as "name: shop" and "tcp: db1:5432".')) {
     const probe = readProbe(given);
     if (probes.some(({ name }) => name === probe.name)) given.refuse('name', `two probes are called "${probe.name}".`);
-    if (probes.push(probe) > MAX_PROBES) given.refuse('name', `a drill has ${MAX_PROBES} probes at most.`);
+    if (probes.push(probe) > MAX_PROBES) given.refuse('name', `a drill can have at most ${MAX_PROBES} probes.`);
   }
   return probes;
 }
 
 function readProbe(given: Entries): AppProbe {
   const [kind, second] = kinds.filter((one) => given.has(one));
-  if (kind === undefined || second) return given.refuse(second ?? '', `a probe has exactly one of ${listed(kinds)}.`);
+  if (kind === undefined || second)
+    return given.refuse(second ?? '', `a probe must have exactly one of ${listed(kinds)}.`);
   given.allowOnly([kind, ...common, ...settingsOf[kind]]);
   const name = given.text('name');
   if (name === '' || name.length > MAX_NAME || /\p{C}/u.test(name))
-    given.refuse('name', `a probe needs a "name" of one line, with ${MAX_NAME} characters at most.`);
+    given.refuse('name', `a probe needs a single-line "name" of at most ${MAX_NAME} characters.`);
   const ms = (key: string, fromMs?: number, upToMs?: number) =>
     given.has(key) ? given.time(key, fromMs, upToMs).toMs : null;
   const question = readers[kind](given);
@@ -125,13 +129,13 @@ export function expectedOf({ name, mayFailMs }: AppProbe): Expected {
       const found = probes?.find((one) => one.name === name);
       if (found === undefined || found.longestBadMs === null) return { seen: 'unknown', holds: null };
       const { longestBadMs, longestNotGoodMs, totalBadMs, afterHealing } = found;
-      const total = totalBadMs > longestBadMs ? ` (${formatDuration(totalBadMs)} in all)` : '';
+      const total = totalBadMs > longestBadMs ? ` (${formatDuration(totalBadMs)} in total)` : '';
       const bad = `bad for ${formatDuration(longestBadMs)}${total}`;
-      const doubtful = `not seen good for ${formatDuration(longestNotGoodMs)}`;
-      if (afterHealing === 'bad') return { seen: `${bad} and still after the healing`, holds: false };
+      const doubtful = `no success seen for ${formatDuration(longestNotGoodMs)}`;
+      if (afterHealing === 'bad') return { seen: `${bad} and still bad after healing`, holds: false };
       if (longestBadMs > mayFailMs) return { seen: bad, holds: false };
       if (longestNotGoodMs > mayFailMs) return { seen: doubtful, holds: null };
-      if (afterHealing === 'unknown') return { seen: 'not seen good after the healing', holds: null };
+      if (afterHealing === 'unknown') return { seen: 'no success seen after healing', holds: null };
       if (longestNotGoodMs === 0) return { seen: 'always good', holds: true };
       return { seen: longestNotGoodMs > longestBadMs ? doubtful : bad, holds: true };
     },

@@ -24,7 +24,7 @@ it.each([
   ['a section whose entries are commented out', '  - wait: 1 s\nexpect:\n  # write gap: 2 s\nabort:\n'],
 ])('reads a file with %s', (_, rest) => expect(parse(rest).steps).toMatchObject([{ name: '1. wait 1 s' }]));
 
-it.each([['  - replace: follower\n    on:\n      host: db4', 'line 4: "on" is a text']])(
+it.each([['  - replace: follower\n    on:\n      host: db4', 'line 4: "on" must be a string']])(
   'refuses %j',
   (rest, message) => expect(() => parse(rest)).toThrow(message),
 );

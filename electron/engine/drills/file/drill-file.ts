@@ -68,12 +68,12 @@ interface WrittenStep extends DrillStep {
 
 function readSteps(within: Entries): WrittenStep[] {
   const steps: WrittenStep[] = [];
-  for (const given of within.list('steps', 'a step has entries such as "wait: 2 s".')) {
+  for (const given of within.list('steps', 'a step must have entries such as "wait: 2 s".')) {
     const repeats = given.has('repeat');
     const once = repeats ? readSteps(given.allowOnly(['repeat', 'steps'])) : [readStep(given)];
     for (let left = repeats ? given.count('repeat', 1, MAX_STEPS) : 1; left > 0; left--) steps.push(...once);
     if (steps.length > MAX_STEPS)
-      given.refuse('repeat', `a drill has ${MAX_STEPS} steps at most, counting repetitions.`);
+      given.refuse('repeat', `a drill can have at most ${MAX_STEPS} steps, including repetitions.`);
   }
   return steps;
 }
@@ -82,7 +82,7 @@ function readStep(given: Entries): WrittenStep {
   const [found, second] = Object.entries(stepKinds).filter(([verb]) => given.has(verb));
   if (found === undefined) return given.allowOnly([...Object.keys(stepKinds), 'repeat']).refuse('', 'a step is empty.');
   const [verb, kind] = found;
-  if (second) given.refuse(second[0], `"${verb}" and "${second[0]}" are two steps: begin each with "-".`);
+  if (second) given.refuse(second[0], `"${verb}" and "${second[0]}" are two steps: start each step with "-".`);
   const known = kind.settings.map(({ name }) => name);
   given.allowOnly([verb, ...known]);
   const command = verb === 'run' ? readOwnCommand(given) : null;

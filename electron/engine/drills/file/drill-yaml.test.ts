@@ -34,19 +34,23 @@ it('reads true in any case', () => {
 
 it('takes nesting up to the limit', () => {
   expect(parse(repeats(30)).steps).toHaveLength(1);
-  expect(() => parse(repeats(31))).toThrow('line 2: lists and maps are nested 64 deep at most');
+  expect(() => parse(repeats(31))).toThrow('line 2: lists and maps can be nested at most 64 levels deep');
 });
 
 const tenfold = (level: number) => `a${level + 1}: &a${level + 1} [${`*a${level}, `.repeat(10)}]`;
 
 it.for([
-  ['deep brackets', repeats(4000), 'line 2: lists and maps are nested 64 deep at most'],
-  ['deep dashes', `steps:\n${'- '.repeat(40_000)}x\nname: a`, 'line 2: lists and maps are nested 64 deep at most'],
-  ['an alias within its anchor', 'name: a\nsteps: &l [{repeat: 1, steps: *l}]', 'nested 64 deep at most'],
+  ['deep brackets', repeats(4000), 'line 2: lists and maps can be nested at most 64 levels deep'],
+  [
+    'deep dashes',
+    `steps:\n${'- '.repeat(40_000)}x\nname: a`,
+    'line 2: lists and maps can be nested at most 64 levels deep',
+  ],
+  ['an alias within its anchor', 'name: a\nsteps: &l [{repeat: 1, steps: *l}]', 'nested at most 64 levels deep'],
   ['a billion values', ['a0: &a0 x', ...Array.from({ length: 9 }, (_, at) => tenfold(at))].join('\n'), '100000 values'],
   ['an alias without anchor', 'name: a\nabout: *b', 'line 2: no "&b" comes before "*b"'],
-  ['two drills', 'name: a\n---\nname: b', 'line 2: a file holds one drill'],
-  ['a map for a text', 'name: a\nabout:\n  ticket: 1\nsteps: [wait: 1 s]', 'line 2: "about" is a text'],
-  ['a map among names', 'name: a\nsteps:\n- {kill: [any, {a: b}], for: 2 s}', 'line 3: "kill" is a text'],
+  ['two drills', 'name: a\n---\nname: b', 'line 2: a file can contain only one drill'],
+  ['a map for a text', 'name: a\nabout:\n  ticket: 1\nsteps: [wait: 1 s]', 'line 2: "about" must be a string'],
+  ['a map among names', 'name: a\nsteps:\n- {kill: [any, {a: b}], for: 2 s}', 'line 3: "kill" must be a string'],
   ['an unknown encoding', '# \ufffd\nname: a\nabout: \ufffd\nsteps: [wait: 1 s]', 'line 3: the text is not in UTF-8'],
 ] as const)('refuses %s', ([, text, message]) => expect(() => parse(text)).toThrow(message));

@@ -33,7 +33,7 @@ export class Entries {
       });
     };
     const contents = writtenTree(text, 'drill', refuseAt);
-    const hint = 'a drill has the entries name and steps; this file has none.';
+    const hint = 'a drill needs the entries "name" and "steps", but this file has no entries.';
     return new Entries(contents, hint, {
       lineOf: (node) => lineAt(node?.range?.[0]),
       refuse: (at, message) => refuseAt(at?.range?.[0], message),
@@ -48,7 +48,7 @@ export class Entries {
 
     for (const pair of pairs) {
       const key = textIn(pair.key);
-      if (this.has(key)) file.refuse(pair.key, `"${key}" is given twice.`);
+      if (this.has(key)) file.refuse(pair.key, `"${key}" is specified twice.`);
       this.#pairs.set(letters(key), pair);
     }
   }
@@ -75,7 +75,7 @@ export class Entries {
   text(key: string): string {
     const value = this.#value(key);
     const words = isSeq<Node | null>(value) ? value.items : [value];
-    if (!words.every((word) => word === null || isScalar(word))) this.#wrong(key, 'a text, without entries of its own');
+    if (!words.every((word) => word === null || isScalar(word))) this.#wrong(key, 'a string without nested entries');
     const text = words.map(textIn).join(', ');
     const problem = encodingProblem(text);
     return problem === null ? text : this.refuse(key, `${problem}.`);
@@ -84,10 +84,10 @@ export class Entries {
   /** A text that must be there, and is taken as it is written. */
   literal(key: string): string {
     const value = this.#value(key);
-    if (!isScalar(value)) return this.#wrong(key, 'one text; put it in quotes');
+    if (!isScalar(value)) return this.#wrong(key, 'a single string; put it in quotes');
     // YAML takes the "!" of "! pg_isready" for a tag, which would leave the opposite command.
-    if (value.tag?.startsWith('!')) this.refuse(key, `"${key}" begins with "!", so put it in quotes.`);
-    return (value.value !== null && this.text(key)) || this.#wrong(key, 'a text, which is not empty');
+    if (value.tag?.startsWith('!')) this.refuse(key, `"${key}" starts with "!", so put it in quotes.`);
+    return (value.value !== null && this.text(key)) || this.#wrong(key, 'a non-empty string');
   }
 
   /** Like `literal`, but keeps the spaces inside quotes: " 1 " is not in "10". */
@@ -108,9 +108,9 @@ export class Entries {
 
   time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
     const time = parseDuration(this.text(key));
-    if ('kind' in time) return this.#wrong(key, `a time with its unit; ${time.message}`);
-    if (time.fromMs < fromMs) return this.#wrong(key, `${formatDuration(fromMs)} at least`);
-    return time.toMs > upToMs ? this.#wrong(key, `${formatDuration(upToMs)} at most`) : time;
+    if ('kind' in time) return this.#wrong(key, `a duration with a unit; ${time.message}`);
+    if (time.fromMs < fromMs) return this.#wrong(key, `at least ${formatDuration(fromMs)}`);
+    return time.toMs > upToMs ? this.#wrong(key, `at most ${formatDuration(upToMs)}`) : time;
   }
 
   /** Reads a percentage within these bounds, and returns it as a ratio. */
@@ -118,7 +118,7 @@ export class Entries {
     const ratio = readPercent(this.text(key), { min: from / 100, max: upTo / 100 });
     return typeof ratio === 'number'
       ? ratio
-      : this.#wrong(key, `a share from ${from} % to ${upTo} %; ${ratio.message}`);
+      : this.#wrong(key, `a percentage from ${from} % to ${upTo} %; ${ratio.message}`);
   }
 
   count(key: string, from: number, upTo: number): number {
@@ -130,14 +130,14 @@ export class Entries {
   map(key: string, known: readonly string[]): Entries | null {
     const value = this.#value(key);
     if (value === null || (isScalar(value) && value.value === null)) return null;
-    const hint = `"${key}" has entries such as "${known[0]}: …".`;
+    const hint = `"${key}" must have entries such as "${known[0]}: …".`;
     return new Entries(value, hint, this.#file).allowOnly(known);
   }
 
   /** `hint`: the message for an item that is not a map. */
   list(key: string, hint: string): Entries[] {
     const value = this.#value(key);
-    if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines begin with "-"');
+    if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines start with "-"');
     return value.items.map((item) => new Entries(item, hint, this.#file));
   }
 
@@ -146,6 +146,9 @@ export class Entries {
   }
 
   #wrong(key: string, wanted: string): never {
-    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
+    return this.refuse(
+      key,
+      this.has(key) ? `"${key}" must be ${wanted}.` : `"${key}" is missing: it must be ${wanted}.`,
+    );
   }
 }

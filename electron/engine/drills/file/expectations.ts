@@ -87,7 +87,7 @@ function gapInFailovers(given: Entries, key: string, { pace, budgetMs }: Setting
   if (key !== 'write gap' || number === undefined) return null;
   const failovers = Number(number);
   if (!(failovers >= 1 && failovers <= MAX_FAILOVERS))
-    given.refuse(key, `"${key}" is a time, or from 1 to ${MAX_FAILOVERS} failovers, such as "2 failovers".`);
+    given.refuse(key, `"${key}" must be a duration, or 1 to ${MAX_FAILOVERS} failovers, such as "2 failovers".`);
   const limitMs = allowedGapMs(failovers, pace, budgetMs);
   return { wanted: `${formatDuration(limitMs)} (${given.text(key)}) at most`, judge: gapAtMost(limitMs) };
 }

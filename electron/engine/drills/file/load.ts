@@ -29,9 +29,9 @@ export function readLoad(file: Entries, budgetMs: number): Load | null {
   const rate = given.count('rate', 1, MAX_RATE);
   const valueBytes = given.has('value size') ? readSize(given.text('value size'), { max: MAX_VALUE_BYTES }) : 100;
   if (typeof valueBytes !== 'number')
-    return given.refuse('value size', `"value size" is a size; ${valueBytes.message}.`);
+    return given.refuse('value size', `"value size" must be a size; ${valueBytes.message}.`);
   if (rate * valueBytes > MAX_BYTES_A_SECOND)
-    given.refuse('rate', `"rate" times "value size" is ${formatBytes(MAX_BYTES_A_SECOND)} at most.`);
+    given.refuse('rate', `"rate" times "value size" must be at most ${formatBytes(MAX_BYTES_A_SECOND)}.`);
   return { rate, valueBytes, lastsMs: budgetMs + RECOVERY_MS };
 }
 
@@ -44,5 +44,5 @@ export function lackOfRoom(
   const allowedBytes = (rooms.length === 0 ? ASSUMED_ROOM_BYTES : Math.min(...rooms)) / 2;
   const bytes = (rate / 2) * (valueBytes + VERSION_BYTES) * (lastsMs / 1000);
   if (bytes <= allowedBytes) return null;
-  return `The load could add ${formatBytes(bytes)} to the history, and a drill may use ${formatBytes(allowedBytes)} here: lower "rate", "value size" or "budget".`;
+  return `The load could add ${formatBytes(bytes)} to the history, but a drill may use only ${formatBytes(allowedBytes)} on this cluster: lower "rate", "value size" or "budget".`;
 }

@@ -11,7 +11,7 @@ export function readNamedLinks(given: Entries, verb: string): ((moment: Moment) 
     .map((pair) => pair.split('->').map((end) => end.trim()));
   if (pairs.every((ends) => ends.length === 1)) return null;
   if (pairs.some((ends) => ends.length !== 2 || ends.includes('')))
-    given.refuse(verb, 'write links with commas between them, such as "node-1->node-2, node-2->node-1".');
+    given.refuse(verb, 'separate links with commas, such as "node-1->node-2, node-2->node-1".');
   return ({ find }) => {
     // Each word is looked up once, so that "follower" is the same node in every link.
     const found = new Map([...new Set(pairs.flat())].map((end) => [end, find(end)]));

@@ -16,7 +16,7 @@ const preview = (step: string) =>
 
 it.each([
   ['run: a, on: admin, for: 5 s', 'needs an "undo"'],
-  ['run: a, undo: null, on: admin, for: 5 s', 'not empty'],
+  ['run: a, undo: null, on: admin, for: 5 s', 'non-empty'],
   ['run: a, undo: b, for: 5 s', 'needs "on"'],
   ['run: a, undo: b, on: admin', '"for" is missing'],
   ['run: a, undo: "b\\u202e", on: admin, for: 5 s', 'invisible character'],

@@ -17,7 +17,7 @@ export function commandIn(given: Entries, key: string): string {
 export function readOwnCommand(given: Entries): OwnCommand {
   const run = commandIn(given, 'run');
   if (!given.has('undo'))
-    given.refuse('run', '"run" needs an "undo". If it is enough to end the command, write "undo: true".');
+    given.refuse('run', '"run" needs an "undo". If it is enough to terminate the command, write "undo: true".');
   if (!given.has('on')) given.refuse('run', '"run" needs "on": the host that runs the command and holds its undo.');
   return { run, undo: commandIn(given, 'undo'), on: given.literal('on') };
 }
@@ -26,7 +26,7 @@ export function readOwnFault(given: Entries): Plan {
   const command = readOwnCommand(given);
   const lasts = given.time('for', faultTtl.min, faultTtl.max);
   const targets = given.text('stops');
-  if (given.has('stops') && targets === '') given.refuse('stops', 'say which nodes go down, or leave "stops" out.');
+  if (given.has('stops') && targets === '') given.refuse('stops', 'specify which nodes go down, or omit "stops".');
   for (const key of ['run', 'undo'] as const)
     if (targets === '' && /\$\{?SYNOD_HOST\b/.test(command[key]))
       given.refuse(key, '$SYNOD_HOST would be empty: it names the hosts of the nodes in "stops".');
@@ -38,7 +38,7 @@ export function readOwnFault(given: Entries): Plan {
     // "same" must mean the nodes that stop, and not the one that holds their undo: also when this step is tried again.
     if (stops.length > 0) find(stops.map(({ name }) => name).join(','));
     const hostId = typeof found === 'string' || found.length > 1 ? undefined : found[0]?.hostId;
-    if (hosts && hostId === undefined) return `"${command.on}" is neither a host of the fleet nor one node`;
+    if (hosts && hostId === undefined) return `"${command.on}" is neither a host in the fleet nor a single node`;
     return {
       ...command,
       kind: 'command',

@@ -60,16 +60,16 @@ it.each([
 });
 
 it.each([
-  ['kill: leader, for: 2 s, loss: 5 %', '"loss" is not known here'],
+  ['kill: leader, for: 2 s, loss: 5 %', '"loss" is not valid here'],
   ['cut clients: all, for: 2 s, from: []', '"from"'],
   ['cut clients: all, for: 2 s, from: 10.0.0.0/33', '"from"'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 10 Mb/s', 'bits or bytes'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 10mb/s', 'bits or bytes'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 10MBPS', 'bits or bytes'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 100000', 'has no unit'],
-  ['partition: "node-1->node-2, node-3", for: 2 s', 'write links with commas'],
+  ['partition: "node-1->node-2, node-3", for: 2 s', 'separate links with commas'],
   ['slow disk: leader, for: 2 s', '"delay" is missing'],
   ['lossy links: leader, for: 2 s, loss: 30', '"loss"'],
-  ['kill: leader, for: 2 s, For: 9 s', '"For" is given twice'],
-  ['full-disk: leader, full_disk: follower, for: 2 s', '"full_disk" is given twice'],
+  ['kill: leader, for: 2 s, For: 9 s', '"For" is specified twice'],
+  ['full-disk: leader, full_disk: follower, for: 2 s', '"full_disk" is specified twice'],
 ])('refuses "%s"', (typed, message) => expect(() => movesOf(typed)).toThrow(message));

@@ -47,14 +47,15 @@ const someNodes: Aim<DrilledNode[]> = {
   read: (given, verb) => {
     const text =
       given.text(verb) ||
-      given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, names, or a label such as rack=r1.`);
+      given.refuse(verb, `specify the nodes: ${targetRoles.join(', ')}, same, names, or a label such as rack=r1.`);
     return ({ find }) => find(text);
   },
 };
 const aHost: Takes = { values: [], names: 'hosts' };
 const oneNode = refined(
   { ...someNodes, takes: { values: ['follower', 'leader', 'any', 'same'], names: 'nodes' } },
-  ([first, ...more]) => (first && more.length === 0 ? first : 'this step takes one node; write one step for each'),
+  ([first, ...more]) =>
+    first && more.length === 0 ? first : 'this step takes one node; write a separate step for each node',
 );
 const nodeIds = refined(someNodes, (nodes) => ({ nodeIds: nodes.map((node) => node.nodeId) }));
 const nodeId = refined(oneNode, (node) => ({ nodeId: node.nodeId }));
@@ -94,11 +95,15 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
   },
   until: plain('waits for an event', word(drillEvents), ({ is }) => ({ kind: 'until', event: is })),
   isolate: injecting('partition', around('isolate'), 'cuts the nodes off from the others'),
-  mute: injecting('partition', around('mute'), 'the nodes hear, but are not heard'),
-  deafen: injecting('partition', around('deafen'), 'the nodes are heard, but do not hear'),
-  bridge: injecting('partition', around('bridge'), 'two sides that reach only these nodes'),
-  chain: injecting('partition', around('chain'), 'each node reaches only its neighbours; these come first'),
-  cut: injecting('partition', shape, 'cuts links in a shape'),
+  mute: injecting('partition', around('mute'), 'the nodes can receive messages but cannot send them'),
+  deafen: injecting('partition', around('deafen'), 'the nodes can send messages but cannot receive them'),
+  bridge: injecting(
+    'partition',
+    around('bridge'),
+    'splits the cluster into two sides, connected only through these nodes',
+  ),
+  chain: injecting('partition', around('chain'), 'each node reaches only its neighbours; these nodes come first'),
+  cut: injecting('partition', shape, 'cuts links in a predefined pattern'),
   ...Object.fromEntries(faultKinds.map((kind) => [faultName(kind).toLowerCase(), injecting(kind)])),
   partition: injecting('partition', shapeOrNodes),
   'pause client': {
@@ -106,16 +111,21 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
     takes: { values: ['lock holder'] },
     settings: [
       entryOf('for', faultTtl),
-      { name: 'fencing', about: 'its writes compare the lock', values: ['true', 'false'], isOptional: true },
+      {
+        name: 'fencing',
+        about: "the client's writes check that it still holds the lock",
+        values: ['true', 'false'],
+        isOptional: true,
+      },
     ],
     read: readClientPause,
   },
   run: {
-    about: 'your own command; a host holds its undo',
+    about: 'runs your own command; a host holds the undo command',
     takes: { values: ['COMMAND'] },
     settings: [
       { name: 'undo', about: 'the command that ends the fault', values: ['COMMAND'] },
-      { name: 'on', about: 'the host that runs both, or a node for its host', ...aHost },
+      { name: 'on', about: 'the host that runs both commands, or a node on that host', ...aHost },
       entryOf('for', faultTtl),
       { name: 'stops', about: 'the nodes that go down', ...someNodes.takes, isOptional: true },
     ],
@@ -128,10 +138,10 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       'failover',
       refined(oneNode, (node) => ({ target: node.nodeId })),
     ),
-    about: 'hands leadership to a node',
+    about: 'transfers leadership to a node',
   },
-  add: { about: 'adds a node on a host, for good', takes: aHost, settings: [], read: readAddition },
-  remove: plain('deletes a node with its data', oneNode, (leaves) => ({ kind: 'members', leaves, comesOn: null })),
+  add: { about: 'permanently adds a node on a host', takes: aHost, settings: [], read: readAddition },
+  remove: plain('deletes a node and its data', oneNode, (leaves) => ({ kind: 'members', leaves, comesOn: null })),
   replace: {
     about: 'deletes a node and adds a new one',
     takes: oneNode.takes,
@@ -153,13 +163,13 @@ function readClientPause(given: Entries, verb: string): Plan {
 }
 
 function readAddition(given: Entries, verb: string): Plan {
-  const comesOn = given.text(verb) || given.refuse(verb, 'say which host gets the new node.');
+  const comesOn = given.text(verb) || given.refuse(verb, 'specify the host for the new node.');
   return () => ({ kind: 'members', leaves: null, comesOn });
 }
 
 function readReplacement(given: Entries, verb: string): Plan {
   const host = given.text('on');
-  if (given.has('on') && host === '') given.refuse('on', 'say which host gets the new node, or leave "on" out.');
+  if (given.has('on') && host === '') given.refuse('on', 'specify the host for the new node, or omit "on".');
   return refined(oneNode, (leaves): Move => ({ kind: 'members', leaves, comesOn: host || leaves.hostId })).read(
     given,
     verb,

@@ -34,12 +34,12 @@ export function saveDrill(
   const { name, about } = parseDrill(text, source);
   const before = listDrills(store).find((drill) => drill.name === name);
   if (before && !before.isSaved)
-    Entries.ofFile(text, source).refuse('name', `${name} comes with Synod. Give your drill another name.`);
+    Entries.ofFile(text, source).refuse('name', `${name} is a built-in drill. Choose another name for your drill.`);
   if (before && before.text !== text && before.text !== seen && !replace)
     throw new FailureError({
       kind: 'drillExists',
       message: `Another drill is saved as ${name}.`,
-      nextStep: 'Give this one another name, or replace the saved one.',
+      nextStep: 'Choose another name, or replace the saved drill.',
     });
   const drill = { name, about, text, isSaved: true };
   store.putDocument(KIND, name, drill);
@@ -52,7 +52,7 @@ export function deleteDrill(store: FleetStore, name: string): LibraryDrill {
     throw new FailureError({
       kind: 'notFound',
       message: `There is no saved drill "${name}".`,
-      nextStep: 'List the drills. Those that come with Synod cannot be deleted.',
+      nextStep: 'List the drills. Built-in drills cannot be deleted.',
     });
   store.removeDocument(KIND, name);
   return drill;

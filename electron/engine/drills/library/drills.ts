@@ -213,7 +213,7 @@ export class Drills {
     if (question.kind === 'run' && question.host !== null && this.#idOfHost(question.host) === undefined)
       return `there is no host "${question.host}"; add it to the fleet first`;
     if (question.kind === 'promql' && (question.server ?? prometheusUrl(this.#options)) === null)
-      return 'this console has no Prometheus server; give its URL as "server"';
+      return 'this console has no Prometheus server; specify a URL as "server"';
     return null;
   }
 
@@ -257,7 +257,7 @@ export class Drills {
   /** The simulator runs after the load, so that it takes no processor time from the clients. */
   async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<Prediction | string> {
     try {
-      const { prediction } = await run.step(whole('Simulate it for comparison'), async () => {
+      const { prediction } = await run.step(whole('Simulate the drill for comparison'), async () => {
         const [prediction] = await predict(this.#options.resources, [request], run.signal);
         return { state: 'succeeded', detail: null, prediction: prediction as Prediction };
       });
@@ -286,7 +286,7 @@ function refuseUnlessAllowed(
     new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
   if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
   if (commands.length + stepCommands.length > 0 && order.allowCommands !== true)
-    throw refusal('commandsNotAllowed', 'This drill runs commands.', 'Read them, then allow them.');
+    throw refusal('commandsNotAllowed', 'This drill runs commands.', 'Review the commands, then allow them.');
   if (stopsWrites !== null && !order.mayStopWrites)
     throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
   if (deletesData !== null && order.confirmName !== cluster)

@@ -27,8 +27,8 @@ it.each(['wait: 11 s', 'heal: all', 'until: healthy'])('knows that a fault is ov
 it('says what each fault leaves of the quorum, and whether writes pause', () => {
   const { effects } = preview(drill('isolate: follower, for: 20 s', 'wait: 1 s', KILL), { voters: 5 });
   expect(effects?.map(({ text }) => text)).toEqual([
-    '4 of 5 voters keep working, and tolerate 1 further failure.',
-    'Writes pause until there is a new leader. 3 of 5 voters keep working, and tolerate no further failure.',
+    '4 of 5 voters keep working and can tolerate 1 further failure.',
+    'Writes pause until there is a new leader. 3 of 5 voters keep working and can tolerate no further failure.',
   ]);
 });
 

@@ -53,7 +53,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     aborts: drill.aborts.map(({ text }) => text),
     ...objections(refusals, [
       ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
-      ...holdingFaults(status.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
+      ...holdingFaults(status.faults).map(({ title }) => `The drill also heals the existing fault ${title}.`),
       ...maintenanceCautions(status).map(({ cause }) => cause),
       ...warnings,
       ...undosAtRisk(drill, setting),
@@ -61,7 +61,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     refusedLines,
     layers: layersIn(drill, setting),
     ...(drill.load && {
-      load: `${drill.load.rate} requests a second, with values of ${formatBytes(drill.load.valueBytes)}`,
+      load: `${drill.load.rate} requests per second, with values of ${formatBytes(drill.load.valueBytes)}`,
     }),
     probes: drill.probes.map(({ name, text }) => `${name}: ${text}`),
     commands: drill.probes.flatMap(({ name, question }) =>
@@ -69,7 +69,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     ),
     stepCommands: [...new Set(drill.steps.flatMap(({ command }) => command ?? []))],
     ...(hasQuorum ? forecast(drill, setting) : { stopsWrites: null }),
-    deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
+    deletesData: deleting ? `Step "${deleting.name}" deletes a node and its data.` : null,
   };
 }
 
@@ -93,7 +93,7 @@ function undosAtRisk({ steps }: Drill, { status, hosts }: Setting): string[] {
   }
   return [...lines].map(
     (line) =>
-      `The command in line ${line} may stop the node of the host that holds its undo. If it cuts that host's power, nothing turns it on again: run it on a host without a node.`,
+      `The command on line ${line} may stop the node on the host that holds its undo. If it cuts that host's power, nothing will turn the host on again. Run the command on a host without a node.`,
   );
 }
 
@@ -182,7 +182,7 @@ function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<Dril
     if (writable !== true)
       return {
         effects,
-        stopsWrites: `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`,
+        stopsWrites: `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, and ${size} are needed.`,
       };
     if ('ttlMs' in action) held.push({ after, shutsOut, untilMs: atMs + action.ttlMs });
     const closed = held.flatMap((one) => (one.untilMs > atMs ? one.shutsOut : []));
@@ -190,7 +190,7 @@ function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<Dril
       return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.` };
     const movesLeader = action.kind === 'failover' || drilledIn(status, then).leader !== before.leader;
     const tolerated = working > size ? counted(working - size, 'further failure') : 'no further failure';
-    const quorum = `${working} of ${voters} voters keep working, and tolerate ${tolerated}.`;
+    const quorum = `${working} of ${voters} voters keep working and can tolerate ${tolerated}.`;
     effects.push({
       step: step.name,
       text: movesLeader ? `Writes pause until there is a new leader. ${quorum}` : quorum,

@@ -47,7 +47,8 @@ export async function putIf(
   );
   if (succeeded && header) return { revision: Number(header.revision), found: null };
   const inner = responses[0]?.response;
-  if (inner?.$case !== 'responseRange') throw new EtcdCallError('timeout', 'the answer to a transaction is incomplete');
+  if (inner?.$case !== 'responseRange')
+    throw new EtcdCallError('timeout', 'the response to a transaction is incomplete');
   return { revision: null, found: stateOf(inner.value.kvs[0] ?? null) };
 }
 

@@ -66,6 +66,6 @@ export async function makeLoad(
   const reached = Math.floor((load.rate * sent) / next);
   return new Ended(
     'unknown',
-    `this computer made only ${reached} of ${load.rate} requests a second. Lower "rate", or run the drill from a computer with more CPU to spare`,
+    `this computer sent only ${reached} of ${load.rate} requests per second. Lower "rate", or run the drill from a computer with more CPU to spare`,
   );
 }

@@ -11,7 +11,7 @@ it.each([
   [[2, 4, 5], 0, null],
   [[2, 4, 5, 6], 0, null],
   [[2, 4], null, null],
-  [[2, 5], 1, 'n left out revision 4'],
+  [[2, 5], 1, 'n skipped revision 4'],
   [[2, 4, 4, 5], 1, 'n repeated revision 4'],
   [[2, 5, 4], 1, 'n sent revision 4 after 5'],
   [[2, 3, 4, 5], 1, 'n sent a change at revision 3 that the cluster does not hold'],

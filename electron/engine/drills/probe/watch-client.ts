@@ -120,7 +120,7 @@ export function judgeWatch({ events, excused }: Watched, written: ReadonlyMap<nu
   );
   for (const revision of owed) {
     const later = events.find((event) => event.revision > revision);
-    if (later) wrong.push(`${later.node} left out revision ${revision}`);
+    if (later) wrong.push(`${later.node} skipped revision ${revision}`);
   }
   const isKnown = wrong.length > 0 || (owed.length === 0 && written.size > 0 && events.length > 0);
   return { checks: events.length, violations: isKnown ? wrong.length : null, first: wrong[0] ?? null };

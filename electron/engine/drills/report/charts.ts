@@ -46,7 +46,7 @@ export function chartsOf(run: Charted): DrillPicture[] {
     ...(run.faults.length > 0 ? [faultLanes(run)] : []),
     ...probeCharts(run),
     writesChart(run),
-    barChart(run, 'Slowest answer in each second, ms', 'slowestMs'),
+    barChart(run, 'Slowest response in each second, ms', 'slowestMs'),
     ...(run.figures.errors > 0 ? [barChart(run, 'Failed requests per second', 'errors')] : []),
   ];
 }
@@ -63,7 +63,7 @@ export function probeCharts(run: Charted): DrillPicture[] {
         height: BOTTOM - TOP,
       }),
     );
-    return drawBars(run, `Probe ${name}: time of good answers, ms; red while bad, grey while unknown`, {
+    return drawBars(run, `Probe ${name}: response time of successful attempts, ms; red while bad, grey while unknown`, {
       values: slowestMs,
       marks,
     });

@@ -27,7 +27,7 @@ export function comparisonOf(report: DrillReport): DrillPage['comparison'] {
     cells[`probe ${name}, bad for`] = ({ figures }) =>
       time(figures.probes?.find((one) => one.name === name)?.longestBadMs ?? null);
   return {
-    head: ['figure', ...columns.keys()],
+    head: ['metric', ...columns.keys()],
     rows: Object.entries(cells).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
     notes: [
       ...sayWays(report),
@@ -45,7 +45,7 @@ function sayWays({ clientWays = [] }: DrillReport): string[] {
   if (relayed.length === 0) return direct.length === 0 ? [] : ['The clients connected directly to the client ports.'];
   const others = direct.length === 0 ? '' : `, and directly to ${listed(direct)}`;
   return [
-    `The clients went through SSH to ${listed(relayed)}${others}. Their times include SSH, and they did not pass the network that your own clients use.`,
+    `The clients connected through SSH to ${listed(relayed)}${others}. Their latencies include SSH, and their requests did not cross the network that your own clients use.`,
   ];
 }
 

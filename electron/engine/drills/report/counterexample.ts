@@ -30,6 +30,6 @@ export function counterexamplePicture(calls: readonly ShownCall[]): DrillPicture
     ];
   });
   const title =
-    'Counterexample: the last answer contradicts the requests before it. Each bar spans from request to answer.';
+    'Counterexample: the last response contradicts the requests before it. Each bar spans from request to response.';
   return picture(title, bottom + 22, [...axis, ...rows]);
 }

@@ -21,7 +21,7 @@ export function disksTable({ disks = [] }: Pick<DrillFigures, 'disks'>): DrillPa
   if (disks.length === 0) return undefined;
   const upTo = (record: number | null) => (record === null ? 'unknown' : `up to record ${record}`);
   return {
-    head: ['node', 'had acknowledged', 'its disk held', 'lost', 'drive'],
+    head: ['node', 'acknowledged', 'found on disk', 'lost', 'drive'],
     rows: disks.map((disk) => [
       `${disk.node} on ${disk.host}`,
       upTo(disk.acknowledgedUpTo),
@@ -39,9 +39,9 @@ function noteOf({ node, host, holds, acknowledgedUpTo }: DiskAfterBoot): string[
     return [
       `${host} lost writes that it had reported as synced. Turn off the write cache of its drive or controller, or change the drive. Then replace ${node}.`,
     ];
-  if (acknowledgedUpTo === null) return [`${node} is of an earlier release, which does not report this. Upgrade it.`];
+  if (acknowledgedUpTo === null) return [`${node} runs an earlier release, which does not report this. Upgrade it.`];
   return [
-    `${host} or the data of ${node} could not be read. If the boot takes long, end the drill with "until: healthy".`,
+    `${host} or the data of ${node} could not be read. If the host boots slowly, end the drill with "until: healthy".`,
   ];
 }
 

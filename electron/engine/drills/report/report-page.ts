@@ -26,7 +26,7 @@ export function reportPage(report: DrillReport): DrillPage {
       ...chartsOf(report),
       ...(typeof prediction === 'string'
         ? []
-        : [writesChart(prediction, 'In the simulator: acknowledged writes a second')]),
+        : [writesChart(prediction, 'In the simulator: acknowledged writes per second')]),
     ],
     comparison: comparisonOf(report),
     outages: outagesOf(report),
@@ -44,7 +44,7 @@ function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outage
       detail,
     ]),
   );
-  return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first answer'], rows };
+  return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first response'], rows };
 }
 
 function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, again }: Omit<DrillPage, 'html'>): string {
@@ -69,22 +69,22 @@ function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, aga
 <p>${safe(report.about)}</p><p><b>${safe(report.summary)}</b></p>
 <p class="soft">Run by ${safe(report.who)} from ${moment(report.startedAtUnixMs)} to ${moment(report.endedAtUnixMs)}. Reason: ${safe(report.why ?? 'none given')}</p>
 <h2>Expectations</h2>
-${table(['expectation', 'wanted', 'seen', 'holds'], expectations)}
+${table(['expectation', 'expected', 'observed', 'met'], expectations)}
 ${disks ? `<h2>Disks after the power cut</h2>${table(disks.head, disks.rows)}<p>${disks.notes.map(safe).join('<br>')}</p>` : ''}
-${outages ? `<h2>Outages of the application</h2>${table(outages.head, outages.rows)}` : ''}
-<h2>What the clients saw</h2>
+${outages ? `<h2>Application outages</h2>${table(outages.head, outages.rows)}` : ''}
+<h2>Client results</h2>
 ${pictures.map((one) => `<figure><figcaption>${safe(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}
-${errors.length === 0 ? '' : table(['calls', 'error'], errors)}
+${errors.length === 0 ? '' : table(['requests', 'error'], errors)}
 <h2>Comparison</h2>
 ${table(comparison.head, comparison.rows)}
 <p class="soft">${comparison.notes.map(safe).join('<br>')}</p>
-<h2>What was done</h2>
+<h2>Steps</h2>
 ${table(['at', 'step', 'result'], steps)}
 <h2>Healing</h2>
 <ul>${report.healing.map(({ text, holds }) => `<li${holds ? '' : ' class="fail"'}>${safe(text)}`).join('')}</ul>
 <h2>Run it again</h2>
 <pre>${safe(again)}</pre>
-<p class="soft">On another console, save this file and give its name in place of ${report.operationId}:</p>
+<p class="soft">On another console, save this file and specify its name instead of ${report.operationId}:</p>
 <pre>${safe(report.text)}</pre>
 </main></body></html>
 `;

@@ -32,7 +32,7 @@ export function getReport(store: FleetStore, operationId: string): DrillReport {
   throw new FailureError({
     kind: 'notFound',
     message: `There is no drill report ${operationId}.`,
-    nextStep: `List the reports. The last ${MAX_REPORTS} are kept; a drill has none while it runs, or if its console was killed.`,
+    nextStep: `List the reports. The last ${MAX_REPORTS} are kept. A drill has no report while it runs, or if its console was killed.`,
   });
 }
 

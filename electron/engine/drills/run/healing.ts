@@ -48,25 +48,25 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
       proof(
         held.length === 0,
         asked.holds
-          ? 'Every node was asked, and none has an active fault.'
-          : 'All known faults of the nodes have ended.',
+          ? 'Every node was checked, and none has an active fault.'
+          : 'All known faults on the nodes have ended.',
         `Nodes may still be affected by ${listed(held)}. ${asked.text}`,
       ),
       proof(
         missing.length === 0,
-        `Every node works with the leader and has caught up${down && `, except ${down} (down before the drill)`}.`,
+        `Every node is in contact with the leader and has caught up${down && `, except ${down} (down before the drill)`}.`,
         `Recovery not confirmed for: ${listed(missing)}.`,
       ),
       proof(
         probe.log.hasWrittenSince(healedAtMs),
-        'A write was acknowledged after the healing.',
-        'No write was acknowledged after the healing.',
+        'A write was acknowledged after healing.',
+        'No write was acknowledged after healing.',
       ),
       ...probe.lock.answers.map((answer) =>
         proof(
           answer !== null,
-          `The paused lock holder woke, and its write was ${answer}.`,
-          'The write of the paused lock holder has no answer.',
+          `The paused lock holder resumed, and its write was ${answer}.`,
+          'The paused lock holder received no response to its write.',
         ),
       ),
       ...changes.map(({ title }) => ({ holds: false, text: `"${title}" is still running.` })),
@@ -87,7 +87,9 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
 
 function notUndone({ title, command }: FaultView): Proof[] {
   if (!command) return [];
-  const why = command.failure ? `${command.failure.message} ${command.failure.nextStep}` : 'Its undo has not ended.';
+  const why = command.failure
+    ? `${command.failure.message} ${command.failure.nextStep}`
+    : 'Its undo command has not finished.';
   return [{ holds: false, text: `${title} may still be in effect. ${why}` }];
 }
 

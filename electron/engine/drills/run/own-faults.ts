@@ -76,7 +76,10 @@ export class OwnFaults {
         return new Ended('notInjected', `${title} failed with ${sayExit(run)}`);
       if (failedUndo) return new Ended('aborted', `the undo of ${title} failed`);
       if (undoneMsAgo !== null && !hasExpired && !isReleased)
-        return new Ended('aborted', `${title} was undone early, by another console or because its holder was ended`);
+        return new Ended(
+          'aborted',
+          `${title} was undone early, by another console or because the process that held its undo was terminated`,
+        );
     }
     return null;
   }
@@ -108,12 +111,12 @@ export class OwnFaults {
       alive !== true && members.some((now) => now.nodeId === nodeId && now.alive !== true);
     const idle = this.#begun.find(({ stops }) => stops.length > 0 && stops.every(staysDown));
     if (!idle) return null;
-    return new Ended('notInjected', `${idle.title} found ${listed(idle.stops.map(({ name }) => name))} down already`);
+    return new Ended('notInjected', `${idle.title} found ${listed(idle.stops.map(({ name }) => name))} already down`);
   }
 
   /** Synod cannot tell a command that works until it is ended from one that hangs, so the summary names it. */
   get remarks(): string[] {
     const cut = this.#begun.filter(({ followed }) => followed.held?.run === 'cut');
-    return [...new Set(cut.map(({ title }) => `${title} ran until it was ended.`))];
+    return [...new Set(cut.map(({ title }) => `${title} ran until it was terminated.`))];
   }
 }

@@ -25,7 +25,7 @@ const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeResta
 const BEGIN = 'Start the clients';
 const HEAL = 'Heal, and check the recovery';
 const RECHECK = 'Check the application';
-const JUDGE = 'Judge what the clients saw';
+const JUDGE = 'Evaluate the client results';
 
 /** A stopped operation is still healed and judged. Only `closed` cuts that short. */
 export async function runDrill(
@@ -72,12 +72,12 @@ export async function runDrill(
     ...proofs,
     proof(
       judged.isDeleted,
-      "The clients' keys are deleted.",
-      "The clients' keys stay until the next drill of this console.",
+      "The clients' keys were deleted.",
+      "The clients' keys remain until this console runs its next drill.",
     ),
   ];
   const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
-  const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen of ${listed(inVain)}`);
+  const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen from ${listed(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
   const verdict = verdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
     figures,
@@ -111,7 +111,7 @@ async function runSteps(running: Running, run: OperationRun) {
     if (cause instanceof Ended && commonest)
       return new Ended(
         'aborted',
-        `${cause.message}. No step was done. Check that this computer reaches the nodes' client ports or their hosts: ${commonest.text}`,
+        `${cause.message}. No steps were run. Check that this computer can reach the nodes' client ports or their hosts: ${commonest.text}`,
       );
     if (cause instanceof Ended) return cause;
     const { host, message, nextStep, remedies } = failureOf(cause);
@@ -128,7 +128,7 @@ async function runSteps(running: Running, run: OperationRun) {
       steps.push({ step, startedAtMs, endedAtMs: log.elapsedMs, outcome });
       if (result instanceof Ended)
         throw new FailureError(
-          { kind: 'drillEnded', message: outcome, nextStep: 'Read the report of the drill.' },
+          { kind: 'drillEnded', message: outcome, nextStep: 'Read the drill report.' },
           { cause: result },
         );
       return { state: 'succeeded', detail: outcome };
@@ -154,7 +154,7 @@ async function runSteps(running: Running, run: OperationRun) {
 /** The outcome names what the probes do, so that the audit has their commands. */
 async function begin({ drill, probe, application }: Running, signal: AbortSignal): Promise<string> {
   await waitUntil(() => probe.log.hasWrittenSince(0) && application.tryToBegin(), signal);
-  return ['writes are acknowledged', ...drill.probes.map(({ name, text }) => `probe ${name} is good (${text})`)].join(
+  return ['writes are acknowledged', ...drill.probes.map(({ name, text }) => `probe ${name} succeeds (${text})`)].join(
     '; ',
   );
 }
@@ -165,7 +165,7 @@ function resultOf(proofs: DrillReport['healing']) {
 }
 
 const healedElsewhere = (title: string) =>
-  new Ended('aborted', `another console healed ${title} meanwhile, or something on its host ended it`);
+  new Ended('aborted', `another console healed ${title} during the drill, or something on its host ended it`);
 
 function rootOf(error: unknown): unknown {
   return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
@@ -221,7 +221,7 @@ function startGuard({
   const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
     if (clusterId !== order.clusterId) return;
     if (kind === 'faultHeal' || (RENEWING.has(kind) && watch.heldFaults.length > 0))
-      abort.abort(new Ended('aborted', `an operator ran "${title}" meanwhile`));
+      abort.abort(new Ended('aborted', `an operator ran "${title}" during the drill`));
   });
   const stop = () => {
     clearInterval(timer);

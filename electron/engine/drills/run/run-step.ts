@@ -85,7 +85,7 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
       return (await endFaults(running, signal)).text;
     case 'pauseClient':
       await waitUntil(lock.pauseHolder(move), signal);
-      return `The holder is paused for ${formatDuration(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
+      return `The lock holder is paused for ${formatDuration(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
     case 'members':
       return changeMembers(running, move, signal);
   }

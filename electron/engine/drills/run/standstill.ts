@@ -14,7 +14,7 @@ export function watchForStandstill(clock: () => number = Date.now): () => Ended 
     if (pauseMs < STANDSTILL_MS) return null;
     return new Ended(
       'aborted',
-      `the console stood still for ${formatDuration(pauseMs)}, so it measured nothing then. Keep its computer awake, and run the drill again`,
+      `the console was stalled for ${formatDuration(pauseMs)}, so it measured nothing during that time. Keep its computer awake, and run the drill again`,
     );
   };
 }

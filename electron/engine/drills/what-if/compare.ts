@@ -40,8 +40,8 @@ export async function compare(
   return {
     answers,
     limits: [
-      `Each row is the median of ${RUNS} runs, from seed ${seed}. All nodes are up at first. Writes stop if none succeeds for ${formatDuration(stopMs)}.`,
-      ...(hasMore ? ['Added nodes have no labels, and steps that name other nodes spare them.'] : []),
+      `Each row is the median of ${RUNS} runs, starting from seed ${seed}. All nodes are up at first. Writes count as stopped if no write succeeds for ${formatDuration(stopMs)}.`,
+      ...(hasMore ? ['Added nodes have no labels and are not affected by steps that name other nodes.'] : []),
       ...(runs[0]?.limits ?? []),
     ],
   };

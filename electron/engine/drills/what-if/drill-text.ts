@@ -41,7 +41,7 @@ export function drillText(
     `name: ${name}`,
     `about: Imitates an incident. ${[...titles].join('. ')}.`,
     'steps:',
-    ...(leader === null ? [] : [`  # ${leader} led when it began.`, `  - failover: ${leader}`]),
+    ...(leader === null ? [] : [`  # ${leader} was the leader when the incident started.`, `  - failover: ${leader}`]),
     ...waiting(LEAD_MS),
     ...steps,
     '  - until: writes',

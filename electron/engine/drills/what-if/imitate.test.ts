@@ -91,7 +91,7 @@ it('says what it leaves out, also in the file', () => {
   end(2, 'outOfMemory');
   expect(faults()).toEqual(['kill node-2 for 10 s']);
   expect(written().text).toMatch(/^# Not imitated: .*clock/m);
-  expect(caveats()).toContain('not for this reason');
+  expect(caveats()).toContain('for a different reason');
 });
 
 it('leaves out what happened only in the margins of the incident', () => {
@@ -124,7 +124,7 @@ it('shortens an outage of hours that goes on, and says so', () => {
   facts.toUnixMs = at(7220);
   node(2).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 7_200_000 };
   expect(faults()).toEqual(['stop node-2 for 60 s']);
-  expect(caveats()).toMatch(/not have ended[^]*1 h 59 min shorter/);
+  expect(caveats()).toMatch(/still be active[^]*1 h 59 min shorter/);
 });
 
 it('keeps the longest of too many faults', () => {

@@ -105,10 +105,10 @@ function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
 
 function notesOn({ faults, savedMs }: Schedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
   const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - NEAR_MS);
-  const shorter = `The drill is ${formatDuration(savedMs)} shorter, and so may be its write downtime: each time without a change is cut to ${formatDuration(LONGEST_PERIOD_MS)}.`;
+  const shorter = `The drill is ${formatDuration(savedMs)} shorter than the incident, so its write downtime may be shorter too: each period without a change is limited to ${formatDuration(LONGEST_PERIOD_MS)}.`;
   return [
-    ...(leader === null ? ['Who led at the beginning is unknown, or that node is no member any more.'] : []),
-    ...(isOngoing ? ['A cause may not have ended yet. Its fault lasts as long as it has so far.'] : []),
+    ...(leader === null ? ['The leader at the start of the incident is unknown or is no longer a member.'] : []),
+    ...(isOngoing ? ['A cause may still be active. Its fault lasts as long as the cause has lasted so far.'] : []),
     ...(savedMs > 0 ? [shorter] : []),
   ];
 }

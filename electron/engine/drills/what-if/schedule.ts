@@ -36,7 +36,7 @@ export function scheduleOf(standIns: readonly StandIn[]): Schedule {
   const [first = 0, last = 0] = [edges[0], edges.at(-1)];
   const whyNot = (one: StandIn) =>
     possible.includes(one)
-      ? `The drill has only the ${MOST_FAULTS} longest faults.`
+      ? `The drill includes only the ${MOST_FAULTS} longest faults.`
       : 'The node is down or paused at that time.';
   return {
     faults: kept.map((one) =>
@@ -52,7 +52,7 @@ const inOrder = (a: Period, b: Period) => a.fromUnixMs - b.fromUnixMs;
 
 function longEnough(one: StandIn): StandIn {
   if (lengthOf(one) >= faultTtl.min) return one;
-  const told = one.verb === 'failover' ? [] : [`A fault lasts ${formatDuration(faultTtl.min)} at least.`];
+  const told = one.verb === 'failover' ? [] : [`A fault lasts at least ${formatDuration(faultTtl.min)}.`];
   return { ...one, toUnixMs: one.fromUnixMs + faultTtl.min, differences: [...one.differences, ...told] };
 }
 
@@ -64,7 +64,7 @@ function joined(all: readonly StandIn[]): StandIn[] {
     .flatMap((episode) => {
       const [longest, ...others] = episode.parts.toSorted((a, b) => lengthOf(b) - lengthOf(a));
       if (longest === undefined || others.length === 0) return episode.parts;
-      const told = `The node stays down for ${episode.parts.length} exits or failed starts in a row.`;
+      const told = `The node stays down throughout ${episode.parts.length} consecutive exits or failed starts.`;
       return { ...longest, ...periodOf(episode), differences: [...longest.differences, told] };
     });
 }

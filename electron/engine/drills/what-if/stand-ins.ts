@@ -47,7 +47,7 @@ function strength(name: SettingName, measured: number): Pick<StandIn, 'settings'
   const [was, is] = [say(Math.max(0, measured)), say(Math.min(max, Math.max(min, measured)))];
   return {
     settings: { [name]: is },
-    differences: was === is ? [] : [`${label} was ${was}, and the fault's limit is ${is}.`],
+    differences: was === is ? [] : [`${label} was ${was}, but the fault is limited to ${is}.`],
   };
 }
 
@@ -71,17 +71,17 @@ const whileDown: Readonly<Record<string, Rule>> = {
   diskFailed: by('failing disk'),
   // Peers notice a killed process at once, by its closed connections. A dead host costs them the election timeout.
   hostRestarted: (found) => [
-    step(found, 'isolate', { differences: ['The host stays up: its node falls silent, and is killed at the end.'] }),
+    step(found, 'isolate', { differences: ['The host stays up: its node stops responding and is killed at the end.'] }),
     step(found, 'kill', endingAt(found.toUnixMs, faultTtl.min)),
   ],
 };
-const otherExit = by('kill', 'The node is down for as long, but not for this reason.');
+const otherExit = by('kill', 'The node is down for the same length of time, but for a different reason.');
 
 const whileUp: Readonly<Record<string, Rule>> = {
   paused: (found, { place }) => {
     const longestPauseMs = LONGEST_PAUSE_MS[place];
     if (lengthOf(found) <= longestPauseMs) return [step(found, 'pause')];
-    const limit = `A pause may last ${formatDuration(longestPauseMs)} on this cluster`;
+    const limit = `A pause can last at most ${formatDuration(longestPauseMs)} on this cluster`;
     return lengthOf(found) <= 1.5 * longestPauseMs
       ? [step(found, 'pause', { ...lasting(found, longestPauseMs), differences: [`${limit}.`] })]
       : [step(found, 'isolate', { differences: [`${limit}, so the node is cut off instead.`] })];
@@ -97,7 +97,7 @@ const whileUp: Readonly<Record<string, Rule>> = {
     const { cpuRatio = 0, stalledMs = 0 } = found.strength ?? {};
     const starved = step(found, 'starved cpu', strength('cpu', cpuRatio));
     if (stalledMs < facts.electionTimeoutMs) return [starved];
-    const milder = `The node stood still for up to ${formatDuration(stalledMs)}. The fault is milder: it lets it run every 100 ms.`;
+    const milder = `The node was stalled for up to ${formatDuration(stalledMs)}. The fault is milder: it lets the node run every 100 ms.`;
     return [{ ...starved, differences: [...starved.differences, milder] }];
   },
   linkCut: (found, { facts }) => cutsOf(found.strength?.silences ?? [], facts).map((cut) => step(found, cut.verb, cut)),
@@ -112,33 +112,33 @@ const whileUp: Readonly<Record<string, Rule>> = {
   largePacketsLost: (found, setting) => {
     if (setting.place !== 'system') return cutOff('Without root, small messages are lost too.')(found, setting);
     const size = `${faultSettings.size.usual} B`;
-    const differences = [`The size that passed is unknown. The drill takes ${size}.`];
+    const differences = [`The largest packet size that got through is unknown. The drill uses ${size}.`];
     return [
       step(found, 'drop large packets', { target: linksAround(found, setting.facts), settings: { size }, differences }),
     ];
   },
   clientPortBlocked: (found) => [
     step(found, found.strength?.isRejected ? 'reset clients' : 'cut clients', {
-      differences: ['The fault hits all clients, also those that are connected already.'],
+      differences: ['The fault affects all clients, including clients that are already connected.'],
     }),
   ],
   addressChanged: cutOff('The node is cut off from its peers, but keeps its address.'),
-  nameUnresolved: cutOff('The links are cut, and names still resolve.'),
+  nameUnresolved: cutOff('The links are cut, but host names still resolve.'),
   peerRefused: cutOff('The links are cut instead of refused.'),
-  unheard: cutOff('Why the node was silent is unknown. It is cut off.'),
+  unheard: cutOff('It is not known why the node did not respond. The drill cuts it off.'),
   failover: (found, { facts }) => {
     const [, ...heirs] = leadersIn(facts, found);
     const target = heirs.at(-1)?.name;
     return target === undefined ? 'The records show no new leader.' : [step(found, 'failover', { target })];
   },
-  clientsLoad: () => 'What the clients asked for is not recorded. Add a "load", or run them during the drill.',
-  memoryPressure: () => 'No drill takes memory away. A "pause" or "starved cpu" has a similar effect.',
-  clockStepped: () => "No drill changes a host's clock.",
+  clientsLoad: () => 'The client requests are not recorded. Add a "load", or run your clients during the drill.',
+  memoryPressure: () => 'Drills cannot create memory pressure. A "pause" or "starved cpu" has a similar effect.',
+  clockStepped: () => "Drills cannot change a host's clock.",
 };
 
 function lossy(found: Named, { facts }: Setting): StandIn[] {
   const measured = found.strength?.lossRatio;
-  const guess = `The share of bad packets is unknown. The drill drops ${formatPercent(ASSUMED_LOSS_RATIO)} of the messages.`;
+  const guess = `The percentage of bad packets is unknown. The drill drops ${formatPercent(ASSUMED_LOSS_RATIO)} of the messages.`;
   return [
     step(found, 'lossy links', {
       target: linksAround(found, facts),

@@ -108,14 +108,14 @@ export class AgentLink {
     this.hello = this.#greeting.promise;
     this.hello.catch(() => undefined);
     this.ended = this.#ending.promise;
-    const onLate = () => this.#end('timeout', 'the agent did not greet');
+    const onLate = () => this.#end('timeout', 'the agent did not send its greeting');
     this.#watchdog = new Patience(HELLO_TIMEOUT_MS, onLate, { measure: options.channel.measureCpu });
     this.#listen(options.channel);
   }
 
   #listen(channel: AgentChannel): void {
     channel.stdout.on('data', (chunk: Buffer) => this.#receive(chunk));
-    channel.stdout.on('end', () => this.#end(this.#hasRefused() ? 'notStarted' : 'connectionLost', 'the agent ended'));
+    channel.stdout.on('end', () => this.#end(this.#hasRefused() ? 'notStarted' : 'connectionLost', 'the agent exited'));
     channel.stdout.on('close', () => this.#end('connectionLost', 'the channel closed'));
     channel.stdout.on('error', (error) => this.#end('connectionLost', error.message, error));
     channel.stdin.on('error', (error) => this.#end('connectionLost', error.message, error));
@@ -155,7 +155,7 @@ export class AgentLink {
   #watch(): void {
     const startMs = Math.round(performance.now() - this.#openedAtMs);
     const silenceMs = Math.min(Math.max(SILENCE_MS, startMs), LONGEST_SILENCE_MS);
-    const onSilent = () => this.#end('silent', `nothing was heard for ${formatDuration(silenceMs)}`);
+    const onSilent = () => this.#end('silent', `nothing was received for ${formatDuration(silenceMs)}`);
     // The first sample costs many times as much as a later one.
     const measure = async () => (this.#hasSampled ? null : ((await this.#options.channel.measureCpu?.()) ?? null));
     this.#watchdog.stop();
@@ -166,7 +166,7 @@ export class AgentLink {
     if (!this.#greeted) return this.#greet(message);
     switch (message.kind) {
       case 'hello':
-        return this.#end('badAnswer', 'the agent greeted twice');
+        return this.#end('badAnswer', 'the agent sent its greeting twice');
       case 'sample':
         if (!this.#hasSampled) this.#watch();
         this.#hasSampled = true;
@@ -184,11 +184,11 @@ export class AgentLink {
   }
 
   #greet(message: AgentMessage): void {
-    if (message.kind !== 'hello') return this.#end('badAnswer', `the agent began with a ${message.kind}`);
+    if (message.kind !== 'hello') return this.#end('badAnswer', `the agent sent a ${message.kind} before its greeting`);
     if (message.protocolVersion !== AGENT_PROTOCOL_VERSION)
       return this.#end(
         'wrongVersion',
-        `the agent speaks protocol ${message.protocolVersion}, this console ${AGENT_PROTOCOL_VERSION}`,
+        `the agent uses protocol ${message.protocolVersion}, but this console uses ${AGENT_PROTOCOL_VERSION}`,
       );
     this.#greeted = true;
     this.#watch();
@@ -201,12 +201,12 @@ export class AgentLink {
    */
   async call<C extends AgentCall>(name: C, params: AgentParams<C>, timeoutMs: number): Promise<AgentResult<C>> {
     const fail = (kind: AgentErrorKind, message: string) => this.#callError({ name, params, kind, message });
-    if (this.#over || !this.#greeted) throw fail('notConnected', 'there is no agent to ask');
+    if (this.#over || !this.#greeted) throw fail('notConnected', 'the agent is not connected');
     if (this.#options.channel.stdin.writableLength > MAX_UNSENT_BYTES)
-      throw fail('notConnected', 'the host does not read what is sent to it');
+      throw fail('notConnected', 'the host is not reading the data sent to it');
     const result = await this.#exchange({ name, params, timeoutMs, fail });
     const parsed = agentCalls[name].result.safeParse(result);
-    if (!parsed.success) throw fail('badAnswer', `the answer to ${name} is invalid: ${parsed.error.message}`);
+    if (!parsed.success) throw fail('badAnswer', `the response to ${name} is invalid: ${parsed.error.message}`);
     return parsed.data as AgentResult<C>;
   }
 
@@ -215,7 +215,7 @@ export class AgentLink {
     return new Promise((resolve, reject) => {
       const onLate = () => {
         this.#pending.delete(id);
-        reject(request.fail('timeout', `no answer within ${formatDuration(request.timeoutMs)}`));
+        reject(request.fail('timeout', `no response within ${formatDuration(request.timeoutMs)}`));
       };
       const isSlow = () => this.#waitsForSlowWork || longReads.has(request.name);
       const patience = new Patience(request.timeoutMs, onLate, { isSlow });
@@ -262,7 +262,7 @@ export class AgentLink {
         kind,
         host: this.#options.host,
         command: 'synod-node agent',
-        message: `${this.#options.host}: ${message}${said ? `; it said: ${said}` : ''}`,
+        message: `${this.#options.host}: ${message}${said ? `; its output was: ${said}` : ''}`,
         ...asNextStep(nextStepFor(kind)),
         outcomeUnknown: false,
       },
@@ -283,17 +283,17 @@ function nextStepFor(kind: AgentErrorKind): Advice {
     case 'notConnected':
     case 'connectionLost':
     case 'silent':
-      return 'Synod reconnects by itself. Check that the host is reachable, then run it again.';
+      return 'Synod reconnects automatically. Check that the host is reachable, then try again.';
     case 'notStarted':
       return advice("Apply the cluster's plan, which installs the missing programs.", { kind: 'applyPlan' });
     case 'timeout':
-      return 'Check the state of the node, then run it again.';
+      return 'Check the state of the node, then try again.';
     case 'wrongVersion':
     case 'badAnswer':
       return advice("Apply the cluster's plan, which installs this console's release on the host.", {
         kind: 'applyPlan',
       });
     default:
-      return advice("Read the node's log, then run it again.", { kind: 'showLog' });
+      return advice("Read the node's log, then try again.", { kind: 'showLog' });
   }
 }

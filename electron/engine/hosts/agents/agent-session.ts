@@ -239,11 +239,11 @@ export function notConnected(host: string, call: AgentCall, state: AgentState | 
       kind: 'notConnected',
       host,
       command: `synod-node agent: ${call}`,
-      message: `${host}: the agent cannot be asked now${why}`,
+      message: `${host}: the agent is currently unavailable${why}`,
       ...asNextStep(
         state?.kind === 'lost'
           ? nextStepOf(failureOf(state.reason))
-          : 'Synod connects by itself. Check that the host is reachable, then run it again.',
+          : 'Synod connects automatically. Check that the host is reachable, then try again.',
       ),
       outcomeUnknown: false,
     },

@@ -232,7 +232,7 @@ describe('a session with an agent', () => {
     expect([states.length, waits]).toEqual([1, []]);
     expect(warnings).toEqual([]);
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({
-      message: 'alpha: the agent cannot be asked now (no key fits)',
+      message: 'alpha: the agent is currently unavailable (no key fits)',
       nextStep: 'Give one.',
     });
     fake.say(hello);

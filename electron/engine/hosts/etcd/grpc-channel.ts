@@ -96,12 +96,12 @@ export class GrpcChannel {
     try {
       yield* messagesIn(arriving());
     } catch (cause) {
-      throw silence ?? this.#error('timeout', 'the connection was lost in the middle of the answer', cause as Error);
+      throw silence ?? this.#error('timeout', 'the connection was lost in the middle of the response', cause as Error);
     } finally {
       patience.stop();
       stream.close(http2.constants.NGHTTP2_CANCEL);
     }
-    if (status === undefined) throw silence ?? this.#error('timeout', 'the answer was cut off');
+    if (status === undefined) throw silence ?? this.#error('timeout', 'the response was cut off');
     if (status['grpc-status'] !== '0') throw errorOfStatus(status, this.#endpoint.endpoint);
   }
 
@@ -147,8 +147,8 @@ export class GrpcChannel {
   #silence(limitMs: number, receivedBytes: number): EtcdCallError {
     const text =
       receivedBytes === 0
-        ? `no answer within ${limitMs} ms`
-        : `the answer stopped for ${limitMs} ms after ${formatBytes(receivedBytes)}`;
+        ? `no response within ${limitMs} ms`
+        : `the response stopped for ${limitMs} ms after ${formatBytes(receivedBytes)}`;
     return errorOn({ to: this.#endpoint, route: this.#route }, { kind: 'timeout', text, isSilence: true });
   }
 
@@ -179,7 +179,7 @@ export class GrpcChannel {
         else if (status) reject(errorOfStatus(status, this.#endpoint.endpoint));
         else if (stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)
           reject(this.#error('unavailable', 'the node accepts no more requests on this connection'));
-        else reject(this.#error('timeout', 'the connection was lost before the answer', failure));
+        else reject(this.#error('timeout', 'the connection was lost before the response', failure));
       });
       if (!this.#timeouts.isPatient || request.length <= FIRST_WINDOW_BYTES) return void stream.end(request);
       const line = { to: stream, confirm: () => ping(connection.session), onArrived: patience.progress };

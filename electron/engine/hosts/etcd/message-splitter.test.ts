@@ -21,5 +21,5 @@ it('finds the same messages in chunks of any size', async () => {
 it('refuses a message that is cut off, compressed or too long', async () => {
   await expect(split(whole.subarray(0, 7), 3)).rejects.toThrow('cut off');
   for (const header of [Buffer.of(1, 0, 0, 0, 0), Buffer.of(0, 1, 0, 0, 0)])
-    await expect(split(header, 2)).rejects.toThrow('not a message');
+    await expect(split(header, 2)).rejects.toThrow('not a valid message');
 });

@@ -31,6 +31,6 @@ function frameBytes(bytes: Buffer): number {
   if (bytes.length < PREFIX_BYTES) return PREFIX_BYTES;
   const length = bytes.readUInt32BE(1);
   if (bytes[0] !== 0 || length > MAX_MESSAGE_BYTES)
-    throw new RangeError('the data received is not a message of this call');
+    throw new RangeError('the data received is not a valid message for this request');
   return PREFIX_BYTES + length;
 }

@@ -43,7 +43,7 @@ it('waits as long as bytes arrive', async () => {
 it('says how far an answer had come when it stopped', async () => {
   const { result, pass } = await call({ isPatient: false });
   await pass(4);
-  const message = expect.stringContaining('the answer stopped for 4000 ms after 5 B');
+  const message = expect.stringContaining('the response stopped for 4000 ms after 5 B');
   expect(await result).toMatchObject({ kind: 'timeout', isSilence: true, message });
 });
 

@@ -32,14 +32,15 @@ export class InventoryFiles {
       error.code === 'ENOENT' || error.code === 'ENOTDIR' ? [] : unreadable(folder, error),
     );
     this.#files += names.length;
-    if (this.#files > MAX_FILES) refuse({ file: folder }, `an inventory has ${MAX_FILES} files at most.`);
+    if (this.#files > MAX_FILES) refuse({ file: folder }, `an inventory can have at most ${MAX_FILES} files.`);
     return names.sort();
   }
 
   /** The file itself, or those below the folder in the order in which Ansible reads them. Skips hidden ones and backups. */
   async filesAt(path: string, belongs: Belongs, depth = 0): Promise<string[]> {
     if (!(await this.isFolder(path))) return [path];
-    if (depth > MAX_FOLDER_DEPTH) refuse({ file: path }, `folders are nested ${MAX_FOLDER_DEPTH} deep at most.`);
+    if (depth > MAX_FOLDER_DEPTH)
+      refuse({ file: path }, `directories can be nested at most ${MAX_FOLDER_DEPTH} levels deep.`);
     const found: string[][] = [];
     for (const name of await this.namesIn(path)) {
       if (name.startsWith('.') || name.endsWith('~')) continue;
@@ -67,9 +68,9 @@ function unreadable(file: string, { code = '' }: NodeJS.ErrnoException): never {
   if (code === 'EFBIG')
     refuse(
       { file },
-      `the files of an inventory have ${formatBytes(MAX_INVENTORY_BYTES)} at most.`,
-      'Import a part of it.',
+      `the files of an inventory can total at most ${formatBytes(MAX_INVENTORY_BYTES)}.`,
+      'Import part of the inventory.',
     );
-  const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that.' : NEXT_STEP;
+  const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that file.' : NEXT_STEP;
   return refuse({ file }, `${new FileNotRead(code).message}.`, nextStep);
 }

@@ -16,7 +16,7 @@ interface HostEntry {
 export function addHosts(inventory: Inventory, { pattern, group, variables, origin }: HostEntry): void {
   checkName(pattern, origin);
   const { name, port } = withoutPort(pattern);
-  if (/\s|[^:]:$/.test(name)) refuse(origin, 'the name of a host has no spaces, and does not end with a colon.');
+  if (/\s|[^:]:$/.test(name)) refuse(origin, 'a host name must not contain spaces or end with a colon.');
   // Text and ranges alternate.
   const parts = name.split(RANGE).map((part, at) => (at % 2 === 0 ? textOf(part, origin) : rangeOf(part, origin)));
   const count = parts.reduce((product, part) => product * part.count, 1);
@@ -66,7 +66,7 @@ function rangeOf(range: string, origin: Origin): Part {
   if (isLetters && from > to) refuse(origin, 'the range ends before it begins.');
   const digits = /^0\d/.test(first) ? first.length : 0;
   if (digits > 0 && last.length !== digits)
-    refuse(origin, 'with leading zeros, both ends of a range have the same length.');
+    refuse(origin, 'with leading zeros, both ends of a range must have the same length.');
   const written = (value: number) => (isLetters ? LETTERS.charAt(value) : String(value).padStart(digits, '0'));
   return {
     count: Math.max(0, Math.floor((to - from) / Number(step)) + 1),

@@ -33,7 +33,7 @@ export function readIni(inventory: Inventory, text: string, file: string): void 
   for (const [name, origin] of onlyVariables) refuse(origin, `there is no section [${name}] or [${name}:children].`);
   for (const { parent, child, origin } of children) {
     if (!inventory.hasGroup(child))
-      refuse(origin, `this child of ${parent} is no group: it has no section of its own.`);
+      refuse(origin, `this child of ${parent} is not a group: it has no section of its own.`);
     inventory.addChild(parent, child, origin);
   }
 }
@@ -51,7 +51,7 @@ function hostLine(line: string, origin: Origin): { pattern: string; variables: V
 
 function variableOf(text: string, origin: Origin): Variable {
   const at = text.indexOf('=');
-  if (at === -1) refuse(origin, 'in a section of variables, write name=value.');
+  if (at === -1) refuse(origin, 'in a :vars section, write name=value.');
   const written = text.slice(at + 1).trim();
   const value = iniValue(written);
   const digits = typeof value === 'number' ? written.split(/[\s#]/, 1)[0] : undefined;
@@ -62,5 +62,5 @@ function childLine(line: string, origin: Origin): string {
   const [name = ''] = /^[^:\]\s]*/.exec(line) ?? [];
   return /^\s*(#|$)/.test(line.slice(name.length))
     ? name
-    : refuse(origin, 'in a section of children, write one group on each line.');
+    : refuse(origin, 'in a :children section, write one group on each line.');
 }

@@ -79,19 +79,19 @@ it.for([
   ['ansible_user: "{{ hunter2 }}"', 'ansible_user is a Jinja template'],
   ['ansible_host: !vault hunter2', 'ansible_host is encrypted'],
   ['ansible_host: [hunter2]', 'a list or a map'],
-  ['ansible_host: ops:hunter2@db1', 'ansible_host is no address'],
-  ['ansible_host: $(hunter2)', 'ansible_host is no address'],
-  ['ansible_host: -hunter2', 'ansible_host is no address'],
+  ['ansible_host: ops:hunter2@db1', 'ansible_host is not a valid address'],
+  ['ansible_host: $(hunter2)', 'ansible_host is not a valid address'],
+  ['ansible_host: -hunter2', 'ansible_host is not a valid address'],
   ['ansible_host: 192.0.2.010', 'write 192.0.2.10 instead'],
-  ['ansible_port: hunter2', 'no port from 1 to 65535'],
-  ['ansible_port: 65536', 'no port from 1 to 65535'],
-  ['ansible_user: ops;hunter2', 'no name of a user'],
+  ['ansible_port: hunter2', 'not a valid port from 1 to 65535'],
+  ['ansible_port: 65536', 'not a valid port from 1 to 65535'],
+  ['ansible_user: ops;hunter2', 'not a valid user name'],
   ['ansible_user: no', 'true or false'],
-  ['ansible_private_key_file: "-----BEGIN hunter2"', 'no path of a key file'],
+  ['ansible_private_key_file: "-----BEGIN hunter2"', 'not a valid key file path'],
   [`ansible_private_key_file: ${'a'.repeat(2001)}`, 'more than 2000'],
   ['ansible_connection: winrm', 'ansible_connection is not ssh'],
   ['ansible_ssh_common_args: -J {{ hunter2 }}', 'Jinja template'],
-  ['ansible_ssh_common_args: -J ops:hunter2@gate', 'no jump hosts of the form'],
+  ['ansible_ssh_common_args: -J ops:hunter2@gate', 'not a valid list of jump hosts in the form'],
   ['ansible_ssh_common_args: -o ProxyCommand="sshpass -p hunter2 ssh -W %h:%p gate"', 'does not run'],
   ['ansible_ssh_common_args: -o ProxyCommand="ssh -W other:22 gate"', 'does not run'],
   ['ansible_ssh_extra_args: -F hunter2', 'another SSH configuration'],
@@ -147,7 +147,7 @@ it('takes labels from variables, and warns of those that it cannot read without 
   ]);
   expect(hosts.map((host) => host.warnings?.length)).toEqual([0, 0, 1, 1]);
   expect(JSON.stringify(hosts)).not.toContain('hidden');
-  expect(warnings).toEqual(['No host has the variable room, so none gets the label room.']);
+  expect(warnings).toEqual(['No host has the variable room, so no host gets the label room.']);
   expect(inventoryRequestSchema.safeParse({ path: '/a', labelFrom: 'x=ansible_password' }).success).toBe(false);
 });
 
@@ -175,7 +175,7 @@ it.each([
   ['ip=10.0.0.1 access_ip=10.0.0.2', { peerAddress: '10.0.0.2', listenPeer: '10.0.0.1' }, ''],
   ['ip=10.0.0.1 access_ip=192.0.2.1', { listenPeer: '10.0.0.1' }, ''],
   ['ip="{{ private }}" access_ip=10.0.0.2', {}, 'ip is a Jinja template'],
-  ['ip=dhcp', {}, 'nodes listen on the address for SSH'],
+  ['ip=dhcp', {}, 'nodes listen on the SSH address'],
   ['ip6=fd00::1', {}, 'ip6 is not used'],
 ])("uses Kubespray's %s, or says that it does not", async (variables, network, says) => {
   const [host] = (await view(`a ansible_host=192.0.2.1 ${variables}\n`)).hosts;
@@ -185,6 +185,6 @@ it.each([
 
 it('names a bastion that the hosts are not reached through', async () => {
   const text = 'a\n[bastion]\nbastion ansible_host=192.0.2.7 ansible_user=gate\n';
-  expect((await view(text)).warnings).toEqual([expect.stringContaining('give gate@192.0.2.7:22 as the jump host')]);
+  expect((await view(text)).warnings).toEqual([expect.stringContaining('specify gate@192.0.2.7:22 as the jump host')]);
   for (const via of ['gate@192.0.2.7:22', 'none']) expect((await view(text, { via })).warnings).toEqual([]);
 });

@@ -85,7 +85,7 @@ export class Inventory {
     if (this.#entries > MAX_ENTRIES)
       refuse(
         origin,
-        `with ranges, aliases and child groups written out, an inventory has ${MAX_ENTRIES} entries at most.`,
+        `with ranges, aliases and child groups expanded, an inventory can have at most ${MAX_ENTRIES} entries.`,
       );
   }
 
@@ -161,7 +161,7 @@ export class Inventory {
   /** Visits a group after all its parents. Those that are never visited are in or below a loop. */
   #measureDepths(): void {
     const aboveAll = this.#all.parents.values().next().value;
-    if (aboveAll) refuse(aboveAll, 'the group all cannot be a child of another.');
+    if (aboveAll) refuse(aboveAll, 'the group "all" cannot be a child of another group.');
     this.#all.depth = 0;
     const waiting = new Map([...this.#groups.values()].map((group) => [group, group.parents.size]));
     const ready = [...waiting.keys()].filter(({ parents }) => parents.size === 0);
@@ -194,7 +194,7 @@ export class Inventory {
 }
 
 export function refuseHosts(origin: Origin): never {
-  return refuse(origin, `an inventory has ${MAX_HOSTS} hosts at most.`);
+  return refuse(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
 }
 
 /** Names are shown. So this also refuses a variable in the wrong place, which Ansible takes for a name. */
@@ -202,6 +202,6 @@ export function checkName(name: string, origin: Origin): void {
   const problem = encodingProblem(name);
   if (problem !== null) refuse(origin, `${problem}.`);
   if (name === '' || name.length > MAX_NAME_CHARACTERS)
-    refuse(origin, `a name has 1 to ${MAX_NAME_CHARACTERS} characters.`);
-  if (name.includes('=')) refuse(origin, 'a variable stands where the name of a host or group is expected.');
+    refuse(origin, `a name must have 1 to ${MAX_NAME_CHARACTERS} characters.`);
+  if (name.includes('=')) refuse(origin, 'found a variable where a host or group name is expected.');
 }

@@ -13,13 +13,14 @@ export function inventoryNetwork(host: ListedHost, sshAddress: string): { networ
   const given = (name: string) =>
     [host.variable(name) ?? []].flat().filter(({ value }) => value !== null && value !== '');
   const unused = UNUSED.flatMap(given).map(({ name, origin }) =>
-    located(origin, `${name} is not used. If nodes should use it, give it to the host as its peer address.`),
+    located(origin, `${name} is not used. If nodes should use it, set it as the host's peer address.`),
   );
   const variables = ['ip', 'access_ip'].flatMap(given);
   const problems = variables.flatMap((variable) => {
-    const problem = whyUnread(variable) ?? (addressIn(variable) === undefined ? "is no host's IP address" : null);
+    const problem =
+      whyUnread(variable) ?? (addressIn(variable) === undefined ? 'is not a valid IP address for a host' : null);
     const effect =
-      'So ip and access_ip are not used: nodes listen on the address for SSH, unless you give the host a peer address.';
+      'As a result, ip and access_ip are not used: nodes listen on the SSH address unless you set a peer address for the host.';
     return problem === null ? [] : [located(variable.origin, `${variable.name} ${problem}. ${effect}`)];
   });
   const [listenPeer = sshAddress, peerAddress = listenPeer] = problems.length > 0 ? [] : variables.map(addressIn);
@@ -45,7 +46,7 @@ export function unusedBastion(listed: readonly ListedHost[], hosts: readonly Inv
     const jump = found ? `${found.user}@${isIP(address) === 6 ? `[${address}]` : address}:${found.port}` : 'it';
     return located(
       origin,
-      `${name} is not used as a jump host. To go through the bastion as Kubespray does, give ${jump} as the jump host for this import.`,
+      `${name} is not used as a jump host. To go through the bastion as Kubespray does, specify ${jump} as the jump host for this import.`,
     );
   });
 }

@@ -14,8 +14,9 @@ export function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Lab
     if (variable === undefined || variable.value === null || variable.value === '') continue;
     // As numbers, the racks 1.1 and 1.10 would be one.
     const { data: value, error } = labelValueSchema.safeParse((variable.digits ?? textOf(variable)).toLowerCase());
-    const problem = whyUnread(variable) ?? (error && `does not fit: ${error.issues[0]?.message}`);
-    if (problem) warnings.push(located(variable.origin, `${name} ${problem}. So it gives no label ${key}.`));
+    const problem = whyUnread(variable) ?? (error && `is not valid: ${error.issues[0]?.message}`);
+    if (problem)
+      warnings.push(located(variable.origin, `${name} ${problem}. The label ${key} is therefore not set from it.`));
     else if (value !== undefined) found.set(key, value);
   }
   return { labels: changedLabels(undefined, Object.fromEntries(found)), warnings };
@@ -26,7 +27,7 @@ export function missingSources(hosts: readonly ListedHost[], labelFrom = ''): st
   const usual = sourcesIn('');
   return [...sourcesIn(labelFrom)]
     .filter(([key, name]) => usual.get(key) !== name && !hosts.some((host) => host.variable(name)))
-    .map(([key, name]) => `No host has the variable ${name}, so none gets the label ${key}.`);
+    .map(([key, name]) => `No host has the variable ${name}, so no host gets the label ${key}.`);
 }
 
 function sourcesIn(labelFrom: string): Map<string, string> {

@@ -44,14 +44,14 @@ const USER = /^[\p{L}\p{N}_][\p{L}\p{N}_.@\\+-]{0,63}$/u;
 const JUMP = /^(ssh:\/\/)?([\p{L}\p{N}_.@%+-]+@)?([\p{L}\p{N}_%][\p{L}\p{N}_.%-]*|\[[\w:.%]+\])(:\d{1,5})?$/u;
 
 /** What to do about a value that is not read. */
-const writeOut = (other: string) => `Write the value out in the inventory, or ${other}.`;
+const writeOut = (other: string) => `Use a literal value in the inventory, or ${other}.`;
 const BY_HAND = writeOut('add this host by its address');
 const NEXT_STEPS: Readonly<Record<Setting, string>> = {
   hostname: BY_HAND,
   port: BY_HAND,
-  user: writeOut('give a user for this import'),
-  identityfile: writeOut('give a key file for this import'),
-  proxyjump: 'Write the jump host as "-J HOST" in the inventory, or give jump hosts for this import.',
+  user: writeOut('specify a user for this import'),
+  identityfile: writeOut('specify a key file for this import'),
+  proxyjump: 'Write the jump host as "-J HOST" in the inventory, or specify jump hosts for this import.',
 };
 
 /** A setting's text, and the variable that it is from. */
@@ -74,7 +74,7 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
     const before = setting === 'hostname' ? (early ?? afterwards) : early;
     return before ?? first(host, VARIABLES[setting], NEXT_STEPS[setting]) ?? afterwards;
   };
-  const ownName = { name: 'the name of the host', value: host.name, origin: host.origin };
+  const ownName = { name: 'the host name', value: host.name, origin: host.origin };
   const port = checked(
     find('port'),
     'port from 1 to 65535',
@@ -83,10 +83,9 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
   return {
     address: addressOf(find('hostname') ?? { text: host.name, variable: ownName }),
     port: port === undefined ? undefined : Number(port),
-    user: instead.user ?? checked(find('user'), 'name of a user', (text) => USER.test(text)),
-    keyFile:
-      instead.keyFile ?? checked(find('identityfile'), 'path of a key file', (text) => !/\p{Cc}|^-----/u.test(text)),
-    via: instead.via ?? checked(find('proxyjump'), 'jump hosts of the form [user@]host[:port]', isJumps),
+    user: instead.user ?? checked(find('user'), 'user name', (text) => USER.test(text)),
+    keyFile: instead.keyFile ?? checked(find('identityfile'), 'key file path', (text) => !/\p{Cc}|^-----/u.test(text)),
+    via: instead.via ?? checked(find('proxyjump'), 'list of jump hosts in the form [user@]host[:port]', isJumps),
     warnings: [...given.flatMap((one) => one?.warnings ?? []), ...secretWarnings(host), ...capitalWarnings(host)],
   };
 }
@@ -132,7 +131,7 @@ function first(host: ListedHost, names: readonly string[], nextStep: string): Fo
 export function whyUnread({ value }: Variable): string | null {
   if (typeof value === 'boolean') return 'is read as true or false, because it has no quotes';
   if (typeof value === 'object' && value?.unread === 'collection') return 'is a list or a map';
-  if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not open';
+  if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not decrypt';
   if (typeof value === 'number') return null;
   if (value.length > MAX_VALUE_CHARACTERS) return `has more than ${MAX_VALUE_CHARACTERS} characters`;
   if (/\{[{%#]/.test(value)) return 'is a Jinja template, which Synod does not evaluate';
@@ -147,16 +146,16 @@ export function textOf({ value }: Variable): string {
 function checked(found: Found | undefined, what: string, isValid: (text: string) => boolean): string | undefined {
   if (found === undefined || isValid(found.text)) return found?.text;
   const comment = /\s[#;]/.test(found.text)
-    ? ' Ansible takes the comment as part of the value: give it its own line.'
+    ? ' Ansible treats the comment as part of the value, so move the comment to its own line.'
     : '';
-  return refuse(found.variable.origin, `${found.variable.name} gives no ${what}.${comment}`);
+  return refuse(found.variable.origin, `${found.variable.name} is not a valid ${what}.${comment}`);
 }
 
 function addressOf({ text, variable }: Found): string {
   const { data: address } = givenAddressSchema.safeParse(text);
   if (address !== undefined && ADDRESS.test(address)) return address;
-  const problem = addressProblem(text) ?? 'give a host name or an IP address, without user and port';
-  return refuse(variable.origin, `${variable.name} is no address: ${problem}.`);
+  const problem = addressProblem(text) ?? 'specify a host name or an IP address, without user and port';
+  return refuse(variable.origin, `${variable.name} is not a valid address: ${problem}.`);
 }
 
 function isJumps(text: string): boolean {
@@ -165,7 +164,7 @@ function isJumps(text: string): boolean {
 
 function secretWarnings(host: ListedHost): string[] {
   return SECRETS.flatMap((name) => host.variable(name) ?? []).map(({ name, origin }) =>
-    located(origin, `${name} is not read. Synod asks for a password if the host wants one.`),
+    located(origin, `${name} is not read. Synod asks for a password if the host requires one.`),
   );
 }
 
@@ -173,5 +172,7 @@ function secretWarnings(host: ListedHost): string[] {
 function capitalWarnings(host: ListedHost): string[] {
   return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
     .flatMap((name) => host.variable(name.toUpperCase()) ?? [])
-    .map(({ name, origin }) => located(origin, `${name} is ignored, as by Ansible: write ${name.toLowerCase()}.`));
+    .map(({ name, origin }) =>
+      located(origin, `${name} is ignored, as it is by Ansible: write ${name.toLowerCase()}.`),
+    );
 }

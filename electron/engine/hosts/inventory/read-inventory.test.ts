@@ -114,8 +114,8 @@ it('names the entries that it skips', async () => {
 });
 
 it.for([
-  ['hosts', '[db]\nansible_password=hunter2\n', 'line 2: a variable stands where'],
-  ['hosts', 'db:\n  hosts: db1 ansible_password=hunter2\n', 'line 2: a variable stands where'],
+  ['hosts', '[db]\nansible_password=hunter2\n', 'line 2: found a variable where'],
+  ['hosts', 'db:\n  hosts: db1 ansible_password=hunter2\n', 'line 2: found a variable where'],
   ['hosts', '```yaml\ndb:\n```\n', 'line 1: remove the ```'],
   ['hosts', Buffer.from('[db]\n\xf1\xe5\xf0\xe2\n', 'latin1'), 'line 2: the text is not in UTF-8'],
 ] as const)('refuses what is no name of a host', async ([name, text, says]) => {
@@ -163,14 +163,14 @@ describe('limits', () => {
 
   it.for<[what: string, text: () => string, says: string]>([
     ['hosts in one range', () => 'db[1:999999999][1:999999999]\n', '10000 hosts'],
-    ['hosts in all', () => 'db[1:10000]\nweb\n', 'line 2: an inventory has 10000 hosts'],
+    ['hosts in all', () => 'db[1:10000]\nweb\n', 'line 2: an inventory can have at most 10000 hosts'],
     ['variables of ranges', () => `db[1:100]${' a=1'.repeat(10_001)}\n`, '1000000 entries'],
     [
       'aliases',
       () => `a0: &a0 [1]\n${times(30, (at) => `a${at + 1}: &a${at + 1} [*a${at}, *a${at}]\n`)}`,
       '1000000 values',
     ],
-    ['nesting', () => `a: ${'['.repeat(5000)}`, '64 deep'],
+    ['nesting', () => `a: ${'['.repeat(5000)}`, '64 levels deep'],
     ['bytes', () => '#'.repeat(MAX_INVENTORY_BYTES + 1), '4 MiB'],
     ['a name', () => 'a'.repeat(254), '253 characters'],
   ])('%s', async ([, text, says]) => {
@@ -180,7 +180,7 @@ describe('limits', () => {
   it('ends in a folder that links to itself', async () => {
     const folder = mkdtempSync(join(root, 'loop-'));
     symlinkSync('.', join(folder, 'again'));
-    expect((await refusal(readInventory(folder)))?.message).toContain('16 deep');
+    expect((await refusal(readInventory(folder)))?.message).toContain('16 levels deep');
   });
 
   it('reads only regular files that exist', async () => {

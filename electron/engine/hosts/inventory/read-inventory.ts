@@ -54,13 +54,14 @@ export async function readInventory(path: string, workingFolder?: string): Promi
 }
 
 function writeItOut(path: string): string {
-  return `Let Ansible write it out, with any secrets in it, and import that file: ansible-inventory -i ${shellQuote(path)} --list -y > listed.yml`;
+  return `Export the inventory with Ansible and import the resulting file, which will include any secrets: ansible-inventory -i ${shellQuote(path)} --list -y > listed.yml`;
 }
 
 /** Returns why the file is not read, or null. */
 function addFile(inventory: Inventory, text: string, file: string): string | null {
-  if (isEncrypted(text)) return 'this file is encrypted with Ansible Vault, which Synod does not open.';
-  if (text.startsWith('#!') || text.includes('\0')) return 'this is a script or no text, and Synod runs no inventory.';
+  if (isEncrypted(text)) return 'this file is encrypted with Ansible Vault, which Synod does not decrypt.';
+  if (text.startsWith('#!') || text.includes('\0'))
+    return 'this is a script or a binary file, and Synod does not run dynamic inventories.';
   if (extname(file) === '.toml') return 'Synod reads inventories in INI and YAML, not in TOML.';
   if (isYaml(text)) {
     const yaml = new YamlFile(inventory, text, file);

@@ -58,7 +58,7 @@ export class YamlFile {
   #addGroup({ name: group, node, origin }: Entry): boolean {
     const inventory = this.#inventory;
     if (!isMap(node) && valueOf(node) !== null) {
-      inventory.warn(origin, 'this entry is skipped, because a group is a map of hosts, vars and children.');
+      inventory.warn(origin, 'this entry is skipped, because a group must be a map of hosts, vars and children.');
       return false;
     }
     inventory.addGroup(group, origin);
@@ -66,14 +66,18 @@ export class YamlFile {
       if (section.name === 'hosts') for (const host of this.#section(section)) this.#addHosts(host, group);
       else if (section.name === 'vars') for (const one of this.#section(section)) inventory.set(group, variableOf(one));
       else if (section.name === 'children') for (const child of this.#section(section)) this.#addChild(child, group);
-      else inventory.warn(section.origin, 'this entry is skipped, because a group has only hosts, vars and children.');
+      else
+        inventory.warn(
+          section.origin,
+          'this entry is skipped, because a group can have only hosts, vars and children.',
+        );
     }
     return true;
   }
 
   #addChild(child: Entry, parent: string): void {
     if (!this.#addGroup(child) && !this.#inventory.hasGroup(child.name))
-      refuse(child.origin, 'a group is a map of hosts, vars and children.');
+      refuse(child.origin, 'a group must be a map of hosts, vars and children.');
     this.#inventory.addChild(parent, child.name, child.origin);
   }
 
@@ -86,7 +90,7 @@ export class YamlFile {
   #section({ name, node, origin }: Entry): Entry[] {
     const only = valueOf(node);
     if (typeof only === 'string') return [{ name: only, node: null, origin }];
-    return this.#entries(node, `${name} must be a map: end each name with a colon, and put no "-" before it.`);
+    return this.#entries(node, `${name} must be a map: end each name with a colon, and do not put "-" before it.`);
   }
 
   /** The last entry with a name counts. `problem`: the message if `node` is neither a map nor empty. */
@@ -95,7 +99,7 @@ export class YamlFile {
     if (!isMap<Node | null, Node | null>(node)) refuse(this.#originAt(node?.range?.[0]), problem);
     const entries = node.items.map(({ key, value }): Entry => {
       const origin = this.#originAt((key ?? node).range?.[0]);
-      if (!isScalar(key)) refuse(origin, 'a name that begins with "[" or "{" needs quotes.');
+      if (!isScalar(key)) refuse(origin, 'a name that starts with "[" or "{" needs quotes.');
       return { name: key.source ?? '', node: value, origin };
     });
     return [...new Map(entries.map((entry) => [entry.name, entry])).values()];
@@ -132,14 +136,14 @@ const SYNTAX: Partial<Record<ErrorCode, string>> = {
 function described(problem: YamlProblem): string {
   switch (problem.kind) {
     case 'syntax':
-      return `this is not YAML: ${SYNTAX[problem.code] ?? 'check indentation, colons and quotes'}.`;
+      return `this is not valid YAML: ${SYNTAX[problem.code] ?? 'check indentation, colons and quotes'}.`;
     case 'unknownAlias':
-      return 'this alias has no anchor before it. A text that begins with "*" needs quotes.';
+      return 'this alias has no anchor before it. A string that starts with "*" needs quotes.';
     case 'secondDocument':
-      return 'a file holds one YAML document.';
+      return 'a file can contain only one YAML document.';
     case 'tooDeep':
-      return `lists and maps are nested ${MAX_NESTING} deep at most.`;
+      return `lists and maps can be nested at most ${MAX_NESTING} levels deep.`;
     case 'tooManyValues':
-      return `with its aliases written out, a file has ${MAX_ENTRIES} values at most.`;
+      return `with its aliases expanded, a file can have at most ${MAX_ENTRIES} values.`;
   }
 }

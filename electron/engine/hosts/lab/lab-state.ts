@@ -75,7 +75,7 @@ export async function makeRoot(root: string): Promise<string> {
   const others = (await readdir(real)).filter((name) => !name.startsWith('lock'));
   // Checked again, because another labUp may have created the marker in between.
   if (others.length > 0 && !(await isLabRoot(real))) {
-    throw new Error(`${real} is not empty and not a lab of Synod: give another folder, or empty this one`);
+    throw new Error(`${real} is not empty and is not a Synod lab: specify another directory, or empty this one`);
   }
   await writeFile(marker, 'A lab of Synod: `synod lab down` removes this folder.\n', { mode: 0o600 });
   return real;
@@ -90,9 +90,9 @@ export async function isLabRoot(root: string): Promise<boolean> {
 async function refuseForeign(root: string): Promise<void> {
   const found = await lstat(root);
   if (!found.isDirectory())
-    throw new Error(`${root} is not a folder itself: a lab is not kept behind a link. Remove it`);
+    throw new Error(`${root} is not a real directory: a lab cannot be stored behind a symbolic link. Remove it`);
   if (process.getuid && found.uid !== process.getuid())
-    throw new Error(`${root} belongs to another user (${found.uid}): it cannot be the folder of your lab. Remove it`);
+    throw new Error(`${root} belongs to another user (${found.uid}), so it cannot be your lab directory. Remove it`);
 }
 
 /**
@@ -110,7 +110,7 @@ export async function readLabState(root: string): Promise<LabState | null> {
   throw new FailureError({
     kind: 'labCopied',
     message: `${root} is a copy of the lab at ${state.root}, whose hosts run there. Nothing was changed.`,
-    nextStep: `Remove the folder ${root}; then you can start a new lab there.`,
+    nextStep: `Remove the directory ${root}; then you can start a new lab there.`,
   });
 }
 

@@ -69,7 +69,7 @@ const SERVER_START_TIMEOUT_MS = 15_000;
  */
 export async function labUp(options: LabUpOptions): Promise<LabState> {
   if (!Number.isInteger(options.hosts) || options.hosts < 1 || options.hosts > 99) {
-    throw new RangeError(`a lab has 1 to 99 hosts, not ${options.hosts}`);
+    throw new RangeError(`a lab must have 1 to 99 hosts, not ${options.hosts}`);
   }
   for (;;) {
     const root = await makeRoot(resolve(options.root));
@@ -83,7 +83,7 @@ export async function labUp(options: LabUpOptions): Promise<LabState> {
 function checkLength(root: string): void {
   if (Buffer.byteLength(root) > LONGEST_ROOT_BYTES) {
     throw new Error(
-      `${root} is too long for the unix sockets below it: give a lab folder of ${LONGEST_ROOT_BYTES} bytes or fewer`,
+      `${root} is too long for the Unix sockets in it: specify a lab directory with a path of ${LONGEST_ROOT_BYTES} bytes or fewer`,
     );
   }
 }
@@ -239,7 +239,7 @@ async function startServer(state: LabState, program: LabServerProgram): Promise<
       const report = serverReportSchema.parse(message);
       return report.kind === 'listening' ? report : report.problem;
     }),
-    once(server, 'exit').then(([code]) => `it ended with exit code ${code}`),
+    once(server, 'exit').then(([code]) => `it exited with code ${code}`),
   ]).catch((error: Error) => error.message);
   server.unref();
   if (server.connected) server.disconnect();

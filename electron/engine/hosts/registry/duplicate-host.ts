@@ -16,10 +16,10 @@ export function duplicateHost(wanted: HostAddress, host: StoredHost): FailureErr
   return new FailureError({
     kind: 'duplicateHost',
     message: isSameLogin
-      ? `${wanted.user}@${wanted.address} port ${wanted.port} is in the fleet already, as ${host.name}.`
-      : `A host named ${wanted.name} is in the fleet already.`,
+      ? `${wanted.user}@${wanted.address} port ${wanted.port} is already in the fleet, as ${host.name}.`
+      : `A host named ${wanted.name} is already in the fleet.`,
     host: host.name,
-    nextStep: isSameLogin ? `Use ${host.name}.` : 'Give it another name.',
+    nextStep: isSameLogin ? `Use ${host.name}.` : 'Choose another name.',
   });
 }
 

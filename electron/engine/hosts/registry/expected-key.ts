@@ -26,7 +26,7 @@ export async function refuseOtherKey(
   throw new FailureError({
     kind: 'hostKeyMismatch',
     host: host.name,
-    message: `${host.name} is trusted already, by ${listed(trusted, 'or') || 'a certificate'}, and not by the key ${expected}, which it does not have.`,
-    nextStep: `If that is the right host, give no fingerprint.${lines[0] ? ` Otherwise remove its key from ${lines[0].path}.` : ''}`,
+    message: `${host.name} is already trusted through ${listed(trusted, 'or') || 'a certificate'}, and it does not have the key ${expected}.`,
+    nextStep: `If that is the right host, omit the fingerprint.${lines[0] ? ` Otherwise remove its key from ${lines[0].path}.` : ''}`,
   });
 }

@@ -128,8 +128,8 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
         kind: 'badFacts',
         host: at.host,
         command: 'sh -s (facts)',
-        message: `The host did not describe itself as expected: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
-        nextStep: 'Check whether the login shell prints extra text or the home folder is missing, then check again.',
+        message: `The host returned unexpected system information: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
+        nextStep: 'Check whether the login shell prints extra text or the home directory is missing, then check again.',
       },
       { cause: parsed.error },
     );

@@ -37,7 +37,7 @@ export async function setHostWay(parts: HostActsParts, hostId: string, given: Wa
   const host = hosts.get(hostId);
   refuseWhileWorkedOn(parts, host);
   const { transport = host.transport, via = host.via } = given;
-  const act = { kind: 'hostWay', title: `Reach ${host.name} another way`, host: host.name };
+  const act = { kind: 'hostWay', title: `Change the connection to ${host.name}`, host: host.name };
   const work = async () => {
     await privileges.forget(hostId);
     await hosts.move(hostId, { ...host, transport, via });
@@ -59,7 +59,7 @@ export async function labelHost(
     throw new FailureError({
       kind: 'refused',
       host: name,
-      message: `${name} would have ${shown.length} labels, and a host has at most ${MOST_LABELS}.`,
+      message: `${name} would have ${shown.length} labels, but a host can have at most ${MOST_LABELS}.`,
       nextStep: 'Remove a label first.',
     });
   await audit.act(
@@ -78,7 +78,7 @@ export async function removeHost(
   const { audit, hosts, forgetNodesOn } = parts;
   const host = hosts.get(hostId);
   if (isGone) refuseWhileWorkedOn(parts, host);
-  const title = isGone ? `Forget host ${host.name}, which is gone for good` : `Remove host ${host.name}`;
+  const title = isGone ? `Forget host ${host.name}, which is permanently gone` : `Remove host ${host.name}`;
   await audit.act({ kind: 'hostRemove', title, host: host.name }, async () => {
     if (isGone) await forgetNodesOn(hostId, confirmName);
     await hosts.remove(hostId);

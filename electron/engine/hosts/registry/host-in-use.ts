@@ -13,13 +13,13 @@ export function isGivenUp(store: FleetStore, member: StoredMember): boolean {
 
 /** Advice for a host that will never answer again. */
 export function wayToForget(host: string): Advice {
-  return advice(`If ${host} is gone for good, remove it from the fleet.`, { kind: 'forgetHost', host });
+  return advice(`If ${host} is permanently gone, remove it from the fleet.`, { kind: 'forgetHost', host });
 }
 
 /** Advice for a running cluster if the host of one of its nodes will never answer again. */
 export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): Advice {
   return advice(
-    `If ${host} is gone for good, first remove ${node} from the cluster, or replace it with a node on another host.`,
+    `If ${host} is permanently gone, first remove ${node} from the cluster, or replace it with a node on another host.`,
     { kind: 'removeNode', cluster, node },
     { kind: 'replaceNode', cluster, node },
   );
@@ -29,8 +29,8 @@ export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 
 export function wayToClean(store: FleetStore, { clusterId, name: node, isLeaving }: StoredMember): Advice {
   const cluster = store.getCluster(clusterId)?.name ?? clusterId;
   return isLeaving
-    ? advice(`Remove ${node} from ${cluster} again, which cleans the host.`, { kind: 'removeNode', cluster, node })
-    : advice(`Destroy ${cluster} again, which cleans the host.`, { kind: 'destroyCluster', cluster });
+    ? advice(`Remove ${node} from ${cluster} again to clean up the host.`, { kind: 'removeNode', cluster, node })
+    : advice(`Destroy ${cluster} again to clean up the host.`, { kind: 'destroyCluster', cluster });
 }
 
 /** Why the host cannot be removed, and the steps after which it can. */
@@ -41,7 +41,7 @@ export function hostInUse(store: FleetStore, { name }: StoredHost, member: Store
   if (isGivenUp(store, member))
     return new FailureError({
       ...facts,
-      message: `${name} still carries ${member.name} of ${clusterName}, which was removed but not cleaned away.`,
+      message: `${name} still has ${member.name} of ${clusterName}, which was removed but not cleaned up.`,
       ...asNextStep(joined([wayToClean(store, member), wayToForget(name)])),
     });
   const names = { cluster: clusterName, node: member.name };
@@ -52,10 +52,10 @@ export function hostInUse(store: FleetStore, { name }: StoredHost, member: Store
     : [{ kind: 'removeNode', ...names }, replace];
   return new FailureError({
     ...facts,
-    message: `${name} carries ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
+    message: `${name} hosts ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
     nextStep: isOnly
-      ? 'To keep its data, replace the node with one on another host. Otherwise destroy the cluster. Then remove the host.'
-      : 'Remove the node from the cluster, which keeps running, or replace it with one on another host. Then remove the host.',
+      ? 'To keep its data, replace the node with a node on another host. Otherwise destroy the cluster. Then remove the host.'
+      : 'Remove the node from the cluster, which keeps running, or replace it with a node on another host. Then remove the host.',
     remedies: [...ways, { kind: 'removeHost', host: name }, { kind: 'forgetHost', host: name }],
   });
 }

@@ -241,7 +241,7 @@ export class Hosts {
         kind: 'noOfferedKey',
         host: host.name,
         message: 'The host is not waiting for its key to be trusted.',
-        nextStep: 'Check the host; it shows its key if that is not known.',
+        nextStep: 'Check the host. If its key is unknown, the check shows the key.',
       });
     await trustHostKey({ path: this.#options.knownHostsPath, offered, confirmedFingerprint: fingerprint });
     await this.#tryGather(hostId);

@@ -52,7 +52,7 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
     if (was !== null && is !== null && was !== is)
-      throw otherMachine(login, `its machine id is ${is}, and that of ${before.name} is ${was}`);
+      throw otherMachine(login, `its machine ID is ${is}, but ${before.name} has the ID ${was}`);
     if (login.fingerprint !== null && known.lines.length > 0)
       await refuseOtherKey({ name: before.name, known, connection }, login.fingerprint);
     return gathered;
@@ -86,8 +86,8 @@ async function trustExpected(
   const line = known.lines.find(({ keyType }) => keyType === offered.keyType) ?? known.lines[0];
   if (line !== undefined && (error as SshError).kind !== 'hostKeyRevoked') {
     const remove = `ssh-keygen -R '${known.name}' -f '${line.path}'`;
-    const reason = `its host key is ${say(offered)}, and line ${line.number} of ${line.path} has another one for ${before.name}`;
-    throw otherMachine(login, reason, ` If ${before.name} was given new host keys, remove the old one: ${remove}`);
+    const reason = `its host key is ${say(offered)}, but line ${line.number} of ${line.path} has a different key for ${before.name}`;
+    throw otherMachine(login, reason, ` If ${before.name} was given new host keys, remove the old key: ${remove}`);
   }
   if ((error as SshError).kind !== 'hostKeyUnknown' || offered.fingerprint !== fingerprint) throw error;
   const trusted = { offered, confirmedFingerprint: fingerprint };
@@ -102,8 +102,8 @@ function otherMachine({ before, wanted }: NewLogin, reason: string, also = ''): 
   return new FailureError({
     kind: 'otherMachine',
     host: before.name,
-    message: `Another machine than ${before.name} answers at ${wanted.address} port ${wanted.port}: ${reason}. Nothing was changed.`,
-    nextStep: `Add that machine as a host of its own. Then replace the nodes of ${before.name} with new ones there.${also}`,
+    message: `A machine other than ${before.name} responds at ${wanted.address} port ${wanted.port}: ${reason}. Nothing was changed.`,
+    nextStep: `Add that machine as a separate host. Then replace the nodes of ${before.name} with new nodes on that host.${also}`,
     remedies: [{ kind: 'replaceNode' }],
   });
 }

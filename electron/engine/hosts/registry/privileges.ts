@@ -118,7 +118,7 @@ export class Privileges {
       if (answer !== 'wrong') throw this.#refused(hostId, answer.refusal);
       wasWrong = true;
     }
-    throw this.#needed(hostId, wasWrong ? 'sudo rejected the password' : 'sudo asks for the password');
+    throw this.#needed(hostId, wasWrong ? 'sudo rejected the password' : 'sudo requires the password');
   }
 
   /** The known password, without asking. */
@@ -160,8 +160,8 @@ export class Privileges {
       host: name,
       command: 'sudo -n true',
       stderr: said,
-      problem: `${user} may not become root on ${name}: ${said}.`,
-      nextStep: `Let ${user} run commands with sudo there (see \`sudo -l\`), log in as root, or use the home place, which needs no privileges.`,
+      problem: `${user} is not allowed to become root on ${name}: ${said}.`,
+      nextStep: `Allow ${user} to run commands with sudo on the host (see \`sudo -l\`), log in as root, or use the home installation mode, which needs no privileges.`,
     });
   }
 

@@ -25,7 +25,7 @@ const end = (error) => { if (error) console.error(error.message); process.stdin.
   const keys = () => ({ ca: read("ca.pem"), cert: read("peer.pem"), key: read("peer.key"), ALPNProtocols: ["h2"] });
   let far;
   try { far = tlsDir ? require("tls").connect({ ...to, ...keys() }) : require("net").connect(to); } catch (error) { return end(error); }
-  const timer = setTimeout(() => setImmediate(() => far.connecting && far.destroy(new Error("the port gives its own host no reply"))), 2000).unref();
+  const timer = setTimeout(() => setImmediate(() => far.connecting && far.destroy(new Error("the port does not respond to connections from its own host"))), 2000).unref();
   far.on("error", (error) => (targets[at + 1] ? attempt(at + 1) : end(error)));
   far.on("connect", () => {
     clearTimeout(timer);
@@ -62,7 +62,7 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
   const stream = Duplex.from({ writable: sent, readable: received });
   const { promise, resolve, reject } = Promise.withResolvers<Relay>();
   const closed = new AbortController();
-  const giveUp = () => stream.destroy(new Error('the attempt was given up'));
+  const giveUp = () => stream.destroy(new Error('the attempt was cancelled'));
   let measureCpu: HostChannel['measureCpu'];
   const onLate = () => stream.destroy(new Error(`no connection within ${OPEN_WITHIN_MS} ms`));
   const patience = new Patience(OPEN_WITHIN_MS, onLate, { measure: async () => (await measureCpu?.()) ?? null });
@@ -97,7 +97,7 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
     const drained = new Promise((resolve) => channel.stdout.once('end', resolve).once('close', resolve));
     const [{ error }] = await Promise.all([channel.exited, drained]);
     if (error !== null) throw error;
-    if (said.trim() !== '' || !isOpen) throw new Error(said.trim() || 'the relay on the host ended at once');
+    if (said.trim() !== '' || !isOpen) throw new Error(said.trim() || 'the relay on the host exited immediately');
     received.end();
   };
   carry().catch((cause: unknown) => stream.destroy(new Error(failureOf(cause).message, { cause })));

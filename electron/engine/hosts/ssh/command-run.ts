@@ -104,7 +104,7 @@ export class CommandRun {
       this.#receivedBytes += chunk.length;
       this.#output.stdout.add(chunk, maxBytes);
     });
-    const nextStep = 'Make room on this computer, and run the step again.';
+    const nextStep = 'Free some disk space on this computer, and run the step again.';
     const fail = (cause: Error) =>
       stop(this.#error('localFile', `the output could not be stored: ${cause.message}`, { nextStep, cause }));
     ownOutput(running.stdout).on('error', fail).pipe(stdoutTo).on('error', fail);
@@ -140,21 +140,22 @@ export class CommandRun {
   /** Continues a sentence. Empty unless this is a transfer. */
   #howFar(): string {
     if (this.#sentBytes > 0) return `, after ${formatBytes(this.#sentBytes)} had reached the host`;
-    return this.#receivedBytes > 0 ? `, after ${formatBytes(this.#receivedBytes)} had come from the host` : '';
+    return this.#receivedBytes > 0 ? `, after ${formatBytes(this.#receivedBytes)} had been received from the host` : '';
   }
 
   #judge(exit: CommandExit | null, lost: SshError | null): ExecResult {
     if (exit === null) {
-      throw this.#error('outcomeUnknown', `the connection ended while the command ran${this.#howFar()}`, {
+      throw this.#error('outcomeUnknown', `the connection closed while the command was running${this.#howFar()}`, {
         nextStep: SENT_BUT_UNKNOWN,
         cause: lost,
       });
     }
     const expected = this.#options.expectedExitCodes ?? [0];
-    if (exit.code === null) throw this.#error('commandFailed', `the command was ended by ${exit.signal ?? 'a signal'}`);
+    if (exit.code === null)
+      throw this.#error('commandFailed', `the command was terminated by ${exit.signal ?? 'a signal'}`);
     if (!expected.includes(exit.code)) {
       if (!hasOwnPart(this.#output.stdout.bytes())) throw this.#notBegun();
-      throw this.#error('commandFailed', `the command ended with exit code ${exit.code}`, { exitCode: exit.code });
+      throw this.#error('commandFailed', `the command failed with exit code ${exit.code}`, { exitCode: exit.code });
     }
     const { stdout, stderr } = this.#output;
     return { exitCode: exit.code, stdout: ownPart(stdout.bytes()).toString('utf8'), stderr: stderr.text() };
@@ -167,8 +168,9 @@ export class CommandRun {
     return new SshError({
       kind: 'authFailed',
       host: this.#place.host,
-      problem: `it accepts the login, but does not run commands for this user: ${said || 'it does not say why'}`,
-      nextStep: 'Log in there by hand (ssh), do what it asks, such as a new password, and try again.',
+      problem: `the host accepts the login, but does not run commands for this user: ${said || 'no reason was given'}`,
+      nextStep:
+        'Log in to the host manually with ssh, follow its prompts (for example, to set a new password), and try again.',
     });
   }
 
@@ -179,7 +181,7 @@ export class CommandRun {
   }
 
   #stalled(patienceMs: number): SshError {
-    const problem = `the command printed nothing and was not seen to work for ${formatDuration(patienceMs)}${this.#howFar()}`;
+    const problem = `the command printed nothing and showed no activity for ${formatDuration(patienceMs)}${this.#howFar()}`;
     return this.#error('outcomeUnknown', problem, { nextStep: SENT_BUT_UNKNOWN });
   }
 
@@ -188,7 +190,7 @@ export class CommandRun {
   }
 
   #tooMuch(maxBytes: number): SshError {
-    const nextStep = 'Ask for less: this much output was not expected.';
+    const nextStep = 'Request less data: this much output was not expected.';
     return this.#error('outputTooLarge', `the command wrote more than ${maxBytes} bytes`, { nextStep });
   }
 

@@ -29,7 +29,7 @@ function refused(target: SshTarget): SshError {
   return new SshError({
     kind: 'badConfiguration',
     host: hostLabel(target),
-    problem: `the SSH configuration of this computer forbids to log in there (RefuseConnection): ${target.refusal}`,
+    problem: `the SSH configuration of this computer forbids logging in to this host (RefuseConnection): ${target.refusal}`,
     nextStep: 'Follow that message, or remove the line; the host was not contacted.',
   });
 }
@@ -39,7 +39,7 @@ function withPassedOver(target: SshTarget, error: SshError): SshError {
   const passedOver = target.passedOver ?? [];
   if (passedOver.length === 0) return error;
   const { kind, host, problem, remedies, offeredKey } = error;
-  const nextStep = `${error.nextStep} Synod passed over blocks of the SSH configuration that it does not know: ${passedOver.join('; ')}.`;
+  const nextStep = `${error.nextStep} Synod skipped blocks of the SSH configuration that it does not support: ${passedOver.join('; ')}.`;
   return new SshError({ kind, host, problem, nextStep, remedies, offeredKey: offeredKey ?? undefined, cause: error });
 }
 

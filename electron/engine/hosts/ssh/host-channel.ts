@@ -39,7 +39,7 @@ export function hostChannel(
       kind: 'connectionLost',
       host: parts.host,
       command: parts.command,
-      problem: 'the channel was closed before the command ended',
+      problem: 'the channel was closed before the command finished',
       nextStep: 'Start it again.',
     });
   const exited = closed.then((): ChannelExit => {

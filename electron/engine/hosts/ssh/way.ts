@@ -53,7 +53,7 @@ function commandStream(target: SshTarget, command: string): Duplex {
   child.on('error', (cause) => stream.destroy(cause));
   child.on('close', (code) => {
     const last = stderr.trimEnd().split('\n').at(-1) ?? '';
-    const ended = `the ProxyCommand of ${hostLabel(target)} ended with exit code ${code}${last === '' ? '' : `: ${last}`}`;
+    const ended = `the ProxyCommand of ${hostLabel(target)} exited with code ${code}${last === '' ? '' : `: ${last}`}`;
     // Only ends the stream normally if the command did not report an error.
     if (code === 0 && last === '') stream.push(null);
     else stream.destroy(new Error(ended));

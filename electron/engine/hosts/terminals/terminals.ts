@@ -84,7 +84,7 @@ export class Terminals {
   #get(terminalId: string): OpenTerminal {
     const terminal = this.#open.get(terminalId);
     if (terminal) return terminal;
-    throw new FailureError({ kind: 'notFound', message: 'This terminal has ended.', nextStep: 'Open another one.' });
+    throw new FailureError({ kind: 'notFound', message: 'This terminal is closed.', nextStep: 'Open a new terminal.' });
   }
 }
 

@@ -47,7 +47,7 @@ async function read(files: readonly string[], keyOf: (block: Block) => KeyObject
       if (block.label === 'DER' && block.der.subarray(2, 10).includes(PKCS12))
         throw badCa(
           `${which} is a PKCS #12 file.`,
-          'Convert it with `openssl pkcs12 -in FILE.pfx -out FILE.pem`, and give that file.',
+          'Convert it with `openssl pkcs12 -in FILE.pfx -out FILE.pem`, and specify that file.',
         );
       const found = await certificatesOf(block);
       if (found.length === 0 && block.label === 'CERTIFICATE')
@@ -58,7 +58,7 @@ async function read(files: readonly string[], keyOf: (block: Block) => KeyObject
       isUsed ||= found.length > 0 || key !== null;
     }
     if (!isUsed)
-      throw badCa(`${which} has no certificate that can be read.`, 'Give files in PEM, DER or PKCS #7 form.');
+      throw badCa(`${which} has no certificate that can be read.`, 'Specify files in PEM, DER or PKCS #7 format.');
   }
   return { certificates: [...certificates], keys };
 }
@@ -97,14 +97,14 @@ function keyIn({ label, text, der }: Block, passphrase: string | null): KeyObjec
   const key = attempt(() => createPrivateKey({ key: text, ...secret }));
   if (key !== null) return key;
   if (!/^(-----BEGIN |Proc-Type: 4,)ENCRYPTED/m.test(text))
-    throw badCa('The key cannot be read.', 'Give it in PEM form, as `openssl pkey` writes it.');
+    throw badCa('The key cannot be read.', 'Provide the key in PEM format, as written by `openssl pkey`.');
   throw locked(passphrase);
 }
 
 function locked(passphrase: string | null): FailureError {
   return new FailureError({
     kind: 'wrongPassphrase',
-    message: passphrase === null ? 'The key is encrypted.' : 'The passphrase does not open the key.',
+    message: passphrase === null ? 'The key is encrypted.' : 'The passphrase does not decrypt the key.',
     nextStep: "Try again with the key's passphrase.",
   });
 }

@@ -104,6 +104,6 @@ export function certificateWarnings(
   if (expireAtUnixMs === null || expireAtUnixMs - at.nowUnixMs >= RENEW_CERTIFICATES_BEFORE_MS) return warnings;
   const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
   const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
-  const text = `The first of its certificates ${verb} on ${date}. Replace them.`;
+  const text = `The first of the cluster's certificates ${verb} on ${date}. Replace them.`;
   return [...warnings, advice(text, wayToRenew(cluster.name, keys))];
 }

@@ -55,34 +55,34 @@ export async function clientCasIn(files: readonly string[], nowUnixMs: number): 
     const all = await readCertificates([file]);
     const authorities = all.filter((one) => new X509Certificate(one).ca);
     if (authorities.length === 0)
-      throw badCa(`${subjectOf(all[0] ?? '')} is no CA.`, 'Give the certificate of the CA that signed it.');
+      throw badCa(`${subjectOf(all[0] ?? '')} is not a CA.`, 'Specify the certificate of the CA that signed it.');
     const isAbove = (one: string) =>
       authorities.some((other) => subjectOf(other) !== subjectOf(one) && isIssuedBy(other, one));
     for (const one of authorities) if (!isAbove(one)) lowest.add(one);
   }
   const expired = [...lowest].find((one) => endOf(one) <= nowUnixMs);
   if (expired !== undefined)
-    throw badCa(`${subjectOf(expired)} expired on ${dayOf(endOf(expired))}.`, 'Give its present certificate.');
+    throw badCa(`${subjectOf(expired)} expired on ${dayOf(endOf(expired))}.`, 'Specify its current certificate.');
   return withinLimit([...lowest]);
 }
 
 function withinLimit(clientCas: string[]): string[] {
   if (clientCas.length <= CLIENT_CAS_AT_MOST) return clientCas;
   throw badCa(
-    `That makes ${clientCas.length} CAs for clients, and the limit is ${CLIENT_CAS_AT_MOST}.`,
-    'Give only those that sign your clients.',
+    `The cluster would have ${clientCas.length} client CAs, but the limit is ${CLIENT_CAS_AT_MOST}.`,
+    'Specify only the CAs that sign your client certificates.',
   );
 }
 
 /** For a plan or a preview. */
 export function sayClientCas(clientCas: readonly string[]): string {
-  return `Every client with a certificate of ${listed(clientCas.map(subjectOf), 'or')} is admitted. It may do everything while authentication is off, and otherwise acts as the user of its common name, which may be root.`;
+  return `Every client with a certificate from ${listed(clientCas.map(subjectOf), 'or')} can connect. While authentication is off, such a client has full access. Otherwise it acts as the user in its common name, which may be root.`;
 }
 
 function addClientCas(added: readonly string[], { cluster, before }: TrustFacts): TrustPlan {
   return {
-    title: `Trust a further CA for the clients of ${cluster}`,
-    runs: added.map((one) => `Admit the clients of ${subjectOf(one)} (${fingerprintOf(one)}).`),
+    title: `Trust an additional CA for the clients of ${cluster}`,
+    runs: added.map((one) => `Accept client certificates from ${subjectOf(one)} (${fingerprintOf(one)}).`),
     warnings: [sayClientCas(added)],
     after: { ...before, clientCas: withinLimit([...new Set([...before.clientCas, ...added])]) },
   };
@@ -95,12 +95,12 @@ function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPl
     throw badCa(
       `${one === undefined ? 'No' : 'More than one'} CA for the clients of ${cluster} has the fingerprint ${given}.`,
       before.clientCas.length === 0
-        ? 'It has none. If a removal was interrupted, apply its plan.'
-        : `It has ${listed(before.clientCas.map((each) => `${subjectOf(each)} (${fingerprintOf(each)})`))}.`,
+        ? "The cluster has no client CAs. If a removal was interrupted, apply the cluster's plan."
+        : `The cluster has ${listed(before.clientCas.map((each) => `${subjectOf(each)} (${fingerprintOf(each)})`))}.`,
     );
   return {
     title: `Stop trusting a CA for the clients of ${cluster}`,
-    runs: [`Refuse the clients of ${subjectOf(one)}, and close their connections.`],
+    runs: [`Refuse clients with certificates from ${subjectOf(one)}, and close their connections.`],
     warnings: [],
     after: { ...before, clientCas: before.clientCas.filter((each) => each !== one) },
   };
@@ -110,8 +110,8 @@ function clientAmong(certificates: readonly string[]): string {
   const [one, ...others] = certificates.filter((each) => !new X509Certificate(each).ca);
   if (one !== undefined && others.length === 0) return one;
   throw badCa(
-    one === undefined ? "The file has a CA's certificate." : "The file has several clients' certificates.",
-    'Give the certificate of one client.',
+    one === undefined ? 'The file contains a CA certificate.' : 'The file contains several client certificates.',
+    'Specify the certificate of one client.',
   );
 }
 
@@ -121,10 +121,10 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
   // The cluster's own authority gives further names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
-    throw badCa(`This is the certificate of a node, ${name}.`, 'To shut out its key, replace the CA.');
+    throw badCa(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
   const serial = plainSerial(serialNumber);
-  const doubt = `No CA that ${facts.cluster} trusts has signed it directly. Check that it is the right file.`;
+  const doubt = `This certificate was not signed directly by a CA that ${facts.cluster} trusts. Check that it is the right file.`;
   const revoked = { serial, issuer: serial.length < RANDOM_SERIAL_DIGITS ? issuer : null, name };
   return revoke(revoked, { ...facts, doubts: isKnown ? [] : [doubt] });
 }
@@ -133,22 +133,24 @@ function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
   const serial = plainSerial(typed.replace(/^serial=/, ''));
   if (!/^[0-9A-F]{1,64}$/.test(serial))
     throw badCa(
-      `"${typed}" is no serial number.`,
-      'Give its hex digits, as `openssl x509 -noout -serial` prints them.',
+      `"${typed}" is not a serial number.`,
+      'Specify its hex digits, as `openssl x509 -noout -serial` prints them.',
     );
   const issued = facts.issued.find((one) => one.serial === serial);
   if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
   const { cluster, authorities, before, needsUpgrade } = facts;
   const hasIt = (one: string) => plainSerial(new X509Certificate(one).serialNumber) === serial;
   if (authorities.some(hasIt))
-    throw badCa(`This is the number of the CA of ${cluster} itself.`, 'To shut out its key, replace the CA.');
+    throw badCa(`This is the serial number of the CA of ${cluster} itself.`, 'To block its key, replace the CA.');
   const clientCas = before.clientCas.filter(hasIt).map(subjectOf);
   const doubts = [
     clientCas.length > 0
-      ? `This is the number of the CA ${listed(clientCas)}. All its clients are refused.`
-      : 'This console has issued no certificate with this number, so a mistyped one would go unnoticed. If a CA below a client CA has it, all its clients are refused. For one above a client CA, remove that client CA instead.',
-    'The number is refused whichever CA has given it.',
-    ...(needsUpgrade ? ["Older nodes ignore a CA's number. Apply the plan to upgrade them."] : []),
+      ? `This is the serial number of the CA ${listed(clientCas)}. All its clients will be refused.`
+      : 'This console has not issued a certificate with this serial number, so a typo would go unnoticed. If the number belongs to a CA below a client CA, all clients of that CA will be refused. For a CA above a client CA, remove that client CA instead.',
+    'The serial number is refused regardless of which CA issued it.',
+    ...(needsUpgrade
+      ? ["Older nodes ignore the revocation of a CA's serial number. Apply the plan to upgrade them."]
+      : []),
   ];
   return revoke({ serial, issuer: null, name: null }, { ...facts, doubts });
 }
@@ -161,11 +163,11 @@ function revoke(
   if (!isRepeated && before.revoked.length >= REVOKED_AT_MOST)
     throw badCa(
       `${cluster} has ${REVOKED_AT_MOST} revoked certificates, which is the limit.`,
-      'Replace the CA that signed this one, or stop trusting it.',
+      'Replace the CA that signed this certificate, or stop trusting that CA.',
     );
   const own = issued.find(({ serial }) => serial === one.serial);
   const siblings = issued.filter(({ name, serial }) => name === one.name && serial !== one.serial);
-  const files = own?.name === OPERATOR ? 'Put a new certificate in place of its files' : 'Delete its files';
+  const files = own?.name === OPERATOR ? 'Replace its files with a new certificate' : 'Delete its files';
   return {
     title: `Revoke ${one.name === null ? 'a certificate' : `a certificate of ${one.name}`} in ${cluster}`,
     runs: [
@@ -173,9 +175,11 @@ function revoke(
       ...(own?.isLatest ? [`${files} on this computer.`] : []),
     ],
     warnings: [
-      isRepeated ? 'It is revoked already. Hosts that have missed that get it now.' : 'This cannot be undone.',
+      isRepeated
+        ? 'The certificate is already revoked. Hosts that missed the revocation will receive it now.'
+        : 'This cannot be undone.',
       ...doubts,
-      ...(own?.name === OPERATOR ? ['All clients without a user of their own may have a copy of it.'] : []),
+      ...(own?.name === OPERATOR ? ['Any client without its own user may have a copy of it.'] : []),
       ...(siblings.length > 0
         ? [`${one.name} has other certificates: ${listed(siblings.map(({ serial }) => serial))}.`]
         : []),

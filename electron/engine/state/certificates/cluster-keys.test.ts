@@ -290,7 +290,7 @@ describe('the keys of a cluster', () => {
     expect(warningsAt(now)).toEqual([]);
     expect(warningsAt(Date.parse('2030-12-15'))).toEqual([
       {
-        text: 'The first of its certificates expires on 2031-01-01. Replace them.',
+        text: "The first of the cluster's certificates expires on 2031-01-01. Replace them.",
         remedies: [{ kind: 'rotateCertificates', cluster: 'orders' }],
       },
     ]);

@@ -252,8 +252,8 @@ export class ClusterKeys {
     if (certificates.length < 2 || (await loadPair([this.dir], OPERATOR)) !== null) return this.access();
     throw new FailureError({
       kind: 'rotationUnderWay',
-      message: `The new CA of ${cluster} is not in place yet, so there are no files for clients. They keep working with those that they have.`,
-      nextStep: 'Replace the certificates again, which continues where it stopped.',
+      message: `The new CA of ${cluster} is not installed yet, so there are no files for clients. Clients keep working with their current files.`,
+      nextStep: 'Replace the certificates again to continue from where the replacement stopped.',
       remedies: [{ kind: 'rotateCertificates', cluster }],
     });
   }
@@ -313,9 +313,9 @@ function pairAmong(certificates: readonly string[], key: string | null): KeyPair
 export function noAuthorityKey(cluster: string): FailureError {
   return new FailureError({
     kind: 'noAuthorityKey',
-    message: `This console lacks the CA key of ${cluster} (ca.key), as after taking a cluster over without it. It can watch it, read and back it up, restart and stop nodes, move leadership and take it down, but not change what its nodes run, add nodes or let clients in.`,
+    message: `This console does not have the CA key of ${cluster} (ca.key), for example because the cluster was adopted without it. The console can monitor, read, back up and destroy the cluster, restart and stop nodes, and transfer leadership. It cannot change what the nodes run, add nodes or grant access to clients.`,
     nextStep:
-      'Export the keys on the console that has them, and import that file here. If the key is lost, put a new CA in place: clients keep working.',
+      'Export the keys on the console that has them, and import that file here. If the key is lost, install a new CA: clients keep working.',
     remedies: [{ kind: 'exportKeys', cluster }, { kind: 'importKeys' }, { kind: 'replaceLostAuthority', cluster }],
   });
 }

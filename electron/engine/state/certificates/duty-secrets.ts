@@ -33,7 +33,7 @@ export async function dutiesOf(dir: string, { duties, name }: StoredCluster): Pr
   throw new FailureError({
     kind: 'storeCorrupt',
     message: `${path} is damaged.`,
-    nextStep: `Take ${name} over from its hosts again, which have a copy.`,
+    nextStep: `Adopt ${name} again. Its hosts have a copy of the file.`,
     remedies: [{ kind: 'adoptCluster', cluster: name }],
   });
 }

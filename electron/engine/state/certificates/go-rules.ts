@@ -90,8 +90,8 @@ export function refuseWhatGoRefuses(chain: readonly string[]): void {
     const finding = findingAt(chain, at);
     if (finding === null) continue;
     throw badCa(
-      `Clients in Go, such as etcdctl and kube-apiserver, would refuse the nodes: ${subjectOf(certificate)} ${finding.fault}.`,
-      `Have that certificate issued again ${finding.instead}. Then import the new chain.`,
+      `Go clients, such as etcdctl and kube-apiserver, would refuse the nodes: ${subjectOf(certificate)} ${finding.fault}.`,
+      `Have that certificate reissued ${finding.instead}. Then import the new chain.`,
     );
   }
 }
@@ -101,7 +101,7 @@ function findingAt(chain: readonly string[], at: number): Finding {
     const link = { ...parse(chain[at] ?? ''), below: chain.slice(0, at).map(parse), isRoot: at === chain.length - 1 };
     return rules.map((rule) => rule(link)).find((finding) => finding !== null) ?? null;
   } catch (error) {
-    if (error instanceof RangeError) return { fault: 'is not encoded by the strict rules of DER', instead: 'in DER' };
+    if (error instanceof RangeError) return { fault: 'is not encoded in strict DER', instead: 'in DER' };
     throw error;
   }
 }
@@ -129,7 +129,7 @@ function nameConstraints({ extension }: Link): Finding {
   if (constraints.length > 0 && constraints.filter(isKnownName).every(isWellFormed)) return null;
   return {
     fault: 'has a name constraint that Go cannot parse',
-    instead: 'with domains that have no final dot or space, and with plain network masks',
+    instead: 'with domains that have no trailing dot or space, and with plain network masks',
   };
 }
 
@@ -155,7 +155,7 @@ function keyKind({ key, certificate }: Link): Finding {
   }[oidOf(kind)];
   if (isUsable) return null;
   return {
-    fault: 'has a kind of key that Go does not support',
+    fault: 'has a key type that Go does not support',
     instead: 'for plain RSA of up to 8192 bits, Ed25519, or an uncompressed key on P-256, P-384 or P-521',
   };
 }
@@ -174,7 +174,7 @@ function signatureKind({ signature, isRoot }: Link): Finding {
   const [hashOid = '', maskOid] = [hash, partsOf(mask)[1]].map((one) => oidOf(partsOf(one)[0]));
   if (hashOid === maskOid && HASH_BYTES.get(hashOid) === (numberOf(salt) ?? 20)) return null;
   return {
-    fault: 'is signed with parameters of RSA-PSS that Go does not accept',
+    fault: 'is signed with RSA-PSS parameters that Go does not accept',
     instead: 'with one of SHA-256, SHA-384 and SHA-512, and a salt as long as the hash',
   };
 }
@@ -188,8 +188,8 @@ function names({ subject, below }: Link): Finding {
   const asIssuer = below.at(-1)?.issuer;
   if (asIssuer === undefined || subject?.content.equals(asIssuer.content)) return null;
   return {
-    fault: 'has its name in another encoding than the certificate that it has signed, and Go compares the bytes',
-    instead: 'with its earlier encoding, or let it sign the one below again',
+    fault: 'encodes its name differently from the certificate that it signed, and Go compares the bytes',
+    instead: 'with its earlier encoding, or use it to sign the certificate below it again',
   };
 }
 
@@ -209,19 +209,25 @@ function policies({ extension, below, isRoot }: Link): Finding {
   const requiredAfter = numberOf(extension('policyConstraints')?.items.find(({ tag }) => tag === 0x80)) ?? Infinity;
   if (isRoot || requiredAfter > below.length + 1) return null;
   return {
-    fault: 'demands a certificate policy, which Go checks since 1.24',
+    fault: 'requires a certificate policy, which Go checks since 1.24',
     instead: 'without requireExplicitPolicy',
   };
 }
 
 function form({ serial, extensions, extension }: Link): Finding {
   if ((serial?.content[0] ?? 0) >= 0x80)
-    return { fault: 'has a negative serial number, which Go refuses since 1.23', instead: 'with a positive one' };
+    return {
+      fault: 'has a negative serial number, which Go refuses since 1.23',
+      instead: 'with a positive serial number',
+    };
   const named = extension('certificatePolicies')?.items.map((policy) => partsOf(policy)[0]?.content.toString('hex'));
   if ([extensions.map(({ oid }) => oid), named ?? []].some((all) => new Set(all).size < all.length))
-    return { fault: 'has an extension or a policy twice', instead: 'with each of them once' };
+    return { fault: 'has a duplicate extension or policy', instead: 'without duplicates' };
   const points = extension('crlDistributionPoints')?.items ?? [];
   if (points.some((point) => explicit(partsOf(point), 0)?.tag === 0xa1))
-    return { fault: 'has a CRL distribution point with a relative name', instead: 'with a full name there' };
+    return {
+      fault: 'has a CRL distribution point with a relative name',
+      instead: 'with a full name for the distribution point',
+    };
   return null;
 }

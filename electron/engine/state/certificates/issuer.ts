@@ -60,10 +60,10 @@ export async function issuerAmong(
   const best = certificates.toSorted((a, b) => rank(b) - rank(a) || endOf(b) - endOf(a));
   const own = best.find((certificate) => isPair({ certificate, key }));
   if (own === undefined)
-    throw badCa('None of the certificates belongs to the key.', 'Give the certificate that was signed for this key.');
+    throw badCa('None of the certificates matches the key.', 'Specify the certificate that was signed for this key.');
   if (!new X509Certificate(own).ca)
     throw badCa(
-      `${subjectOf(own)} may not sign certificates.`,
+      `${subjectOf(own)} is not allowed to sign certificates.`,
       'Have it signed as a subordinate CA, with CA:TRUE and the key usage keyCertSign.',
     );
   if (signingAlgorithmOf(createPrivateKey(key)) === null)
@@ -75,7 +75,7 @@ export async function issuerAmong(
     if (above === undefined)
       throw badCa(
         `The certificate of ${oneLine(new X509Certificate(last).issuer)}, which signed ${subjectOf(last)}, is missing.`,
-        'Give all certificates up to the root.',
+        'Specify all certificates up to the root.',
       );
     last = above;
   }
@@ -84,7 +84,7 @@ export async function issuerAmong(
     const { validFromDate, validToDate } = new X509Certificate(invalid);
     throw badCa(
       `${subjectOf(invalid)} is valid only from ${validFromDate.toISOString()} to ${validToDate.toISOString()}.`,
-      "Check this computer's clock, or have it signed again.",
+      "Check this computer's clock, or have the certificate signed again.",
     );
   }
   // Before the trial, because Node's TLS crashes on a curve that Go refuses too, such as brainpool.
@@ -113,21 +113,21 @@ export async function whyCannotSign(
   const failure = (message: string, nextStep: string) =>
     new FailureError({ kind: 'caCannotSign', message, nextStep, remedies: [{ kind: 'importCa' }, ...useIt(cluster)] });
   if (endOfChain(issuer) <= nowUnixMs)
-    return failure(`${named} expired on ${dayOf(endOfChain(issuer))}.`, 'Import a new one, and put it in place.');
+    return failure(`${named} expired on ${dayOf(endOfChain(issuer))}.`, 'Import a new intermediate and install it.');
   if (issuer.key === null)
     return failure(
-      `${named} signs the certificates that the nodes show to clients, and its key is not on this console.`,
-      'Import it with its key. If that is lost, import a new one and put it in place: under the same root, clients notice nothing.',
+      `${named} signs the certificates that the nodes present to clients, but its key is not on this console.`,
+      'Import the intermediate with its key. If the key is lost, import a new intermediate and install it. Clients are not affected if it has the same root.',
     );
   const refusal = hosts.length === 0 ? null : await whyClientsRefuse(issuer, hosts);
   if (refusal === null) return null;
   const refused: string[] = [];
   for (const host of hosts) if ((await whyClientsRefuse(issuer, [host])) !== null) refused.push(host);
   return failure(
-    `${named} may not sign for ${listed(refused)}: ${refusal}.`,
+    `${named} is not allowed to sign for ${listed(refused)}: ${refusal}.`,
     process.versions['electron'] !== undefined && refused.some((host) => isIP(host))
-      ? 'The desktop application cannot verify constraints on IP addresses. Use host names, or close it and use the command line.'
-      : 'Use names and addresses within its name constraints, or import one that permits these.',
+      ? 'The desktop application cannot verify constraints on IP addresses. Use host names, or close the application and use the command line.'
+      : 'Use names and addresses within its name constraints, or import an intermediate that permits these names and addresses.',
   );
 }
 

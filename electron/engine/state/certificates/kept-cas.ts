@@ -36,8 +36,10 @@ export class KeptCas {
     if (kept !== undefined && kept.chain.length > 0) return kept;
     throw new FailureError({
       kind: 'notFound',
-      message: kept ? `The request for ${name} is not answered yet.` : `This console keeps no intermediate ${name}.`,
-      nextStep: kept ? 'Have it signed, and import the certificate with its chain.' : 'Import it first.',
+      message: kept
+        ? `No certificate has been imported for the signing request ${name} yet.`
+        : `This console has no intermediate ${name}.`,
+      nextStep: kept ? 'Have the request signed, and import the certificate with its chain.' : 'Import it first.',
       remedies: [{ kind: 'importCa', ca: name }],
     });
   }
@@ -78,13 +80,13 @@ export class KeptCas {
     const before = this.#read(name)?.key;
     const [given, ...others] = keys;
     if (others.some((one) => given && !isSameKey(one, given)))
-      throw badCa('The files have several keys.', "Give only the intermediate's.");
+      throw badCa('The files contain several keys.', "Specify only the intermediate's key.");
     if (before && given && !isSameKey(given, createPrivateKey(before))) throw taken(name, 'another key');
     const key = before ?? (given && pemOf(given));
     if (key === undefined)
       throw badCa(
-        `The files have no key, and this console wrote no request for ${name}.`,
-        "Give the intermediate's key too, or use the name of the request.",
+        `The files contain no key, and this console has not created a signing request for ${name}.`,
+        "Specify the intermediate's key too, or use the name of the request.",
       );
     const issuer = await issuerAmong(certificates, { key, nowUnixMs: this.#clock() });
     await this.#write(name, issuer);
@@ -125,12 +127,15 @@ export function parseIssuer(path: string, text: string): Issuer | null {
   try {
     return issuerSchema.nullable().parse(JSON.parse(text));
   } catch {
-    throw badCa(`${path} is damaged.`, 'Put it back from a copy of the state folder, or delete it.');
+    throw badCa(`${path} is damaged.`, 'Restore it from a copy of the state directory, or delete it.');
   }
 }
 
 function taken(name: string, what: string): FailureError {
-  return badCa(`This console already keeps ${name}, with ${what}.`, 'Choose another name, or remove that one first.');
+  return badCa(
+    `This console already has ${name}, with ${what}.`,
+    'Choose another name, or remove the existing intermediate first.',
+  );
 }
 
 function pemOf(key: KeyObject): string {
@@ -157,8 +162,8 @@ function namePartsOf(subject: string): Record<string, string[]>[] {
     const [, field = '', value = ''] = /^\s*(\w+)\s*=\s*(\S.*?)\s*$/.exec(part) ?? [];
     if (FIELDS.includes(field.toUpperCase())) return { [field.toUpperCase()]: [value] };
     throw badCa(
-      `"${part}" is no part of a subject.`,
-      `Write it like "O=Example, CN=Orders CA", with the fields ${FIELDS.join(', ')}.`,
+      `"${part}" is not a valid part of a subject.`,
+      `Use the form "O=Example, CN=Orders CA", with the fields ${FIELDS.join(', ')}.`,
     );
   });
 }

@@ -58,7 +58,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
 
   it.skipIf(process.platform !== 'linux')('a place where nothing can be made is a failure, and soon', () => {
     expect(() => makePrivateFolder('/proc/nope/deeper')).toThrow(/ENOENT|EACCES|EPERM/);
-    expect(() => openStateFolder('/proc/nope', 0)).toThrow(/The state folder \/proc\/nope cannot be used/);
+    expect(() => openStateFolder('/proc/nope', 0)).toThrow(/The state directory \/proc\/nope cannot be used/);
     writeFileSync(join(dir, 'file'), '');
     expect(() => openStateFolder(join(dir, 'file', 'state'), 0)).toThrow(/cannot be used: ENOTDIR/);
   });

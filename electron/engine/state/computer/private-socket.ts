@@ -68,7 +68,8 @@ export async function connectWithPasswords(path: string, withinMs: number): Prom
   const heard = await hear(socket, pipe.ofServer, withinMs);
   if (heard === 'right') return socket;
   socket.destroy();
-  const [code, message] = heard === 'late' ? ['ETIMEDOUT', 'it is silent'] : ['ECONNREFUSED', 'it is not the engine'];
+  const [code, message] =
+    heard === 'late' ? ['ETIMEDOUT', 'it does not respond'] : ['ECONNREFUSED', 'it is not the engine'];
   throw Object.assign(new Error(message), { code });
 }
 

@@ -6,7 +6,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file',
   ENOTDIR: 'there is no such file',
   EACCES: 'permission to read it is denied',
-  EISDIR: 'it is a folder',
+  EISDIR: 'it is a directory',
   EFTYPE: 'this is not a regular file',
 };
 

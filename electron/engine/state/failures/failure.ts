@@ -87,7 +87,8 @@ export function failureOf(error: unknown, place: FailureContext = {}): Failure {
 
 function nextStepAfter(error: unknown): string {
   if (isAbort(error)) return 'Run it again. Completed steps are kept.';
-  if (isDiskFull(error)) return "Free space on the disk of this console's state folder, then run it again.";
+  if (isDiskFull(error))
+    return "Free some space on the disk that holds this console's state directory, then run it again.";
   return 'Check the engine log, then run it again.';
 }
 

@@ -232,7 +232,7 @@ export class Operations {
     throw new FailureError({
       kind: 'notFound',
       message: `There is no operation ${operationId}.`,
-      nextStep: 'Only the last 500 operations are kept; look at the event list.',
+      nextStep: 'Only the last 500 operations are kept. Check the event list.',
     });
   }
 
@@ -317,7 +317,7 @@ export class Operations {
         if (step.state === 'running') step.state = 'unknown';
         if (step.state === 'pending') step.state = 'skipped';
       }
-      const outcome = 'The engine ended during this operation. It is unknown how far it got.';
+      const outcome = 'The engine exited during this operation. It is unknown how far the operation progressed.';
       this.#store.putOperation({ ...operation, state: 'unknown', endedAtUnixMs: this.#clock(), outcome });
     }
   }

@@ -32,7 +32,7 @@ export function openFleetFile(path: string): DatabaseSync {
 function refuseEmptied(path: string): void {
   const isEmpty = statSync(path, { throwIfNoEntry: false })?.size === 0;
   if (isEmpty && MADE_LATER.some((name) => existsSync(join(dirname(path), name))))
-    throw corruptFile(path, 'has lost its content', 'it has 0 bytes, and its folder held a fleet before');
+    throw corruptFile(path, 'has lost its content', 'it has 0 bytes, but its directory previously held a fleet');
 }
 
 function keepPrivate(path: string): void {
@@ -47,7 +47,7 @@ export function corruptFile(path: string, what: string, cause: unknown): Failure
       kind: 'storeCorrupt',
       message: `The fleet file ${path} ${what}: ${cause instanceof Error ? cause.message : String(cause)}`,
       nextStep:
-        'Nothing was changed. Restore the file from a backup. If there is none, move it away, add a host of each cluster, and take the clusters over from there.',
+        'Nothing was changed. Restore the file from a backup. If there is no backup, move the file away, add a host of each cluster, and adopt the clusters from those hosts.',
       remedies: [{ kind: 'adoptCluster' }],
     },
     { cause },

@@ -50,8 +50,8 @@ export function migrate(database: DatabaseSync, path: string): void {
   if (version > steps.length)
     throw new FailureError({
       kind: 'storeTooNew',
-      message: `The fleet file ${path} was written by a later version of Synod (schema ${version}, known up to ${steps.length}).`,
-      nextStep: 'Start that version, or use another state folder. Nothing was changed.',
+      message: `The fleet file ${path} was written by a later version of Synod (schema ${version}; this version supports up to ${steps.length}).`,
+      nextStep: 'Start that version, or use another state directory. Nothing was changed.',
     });
   // A step may replace a table that others refer to. These settings allow it, and cannot be changed within a
   // transaction.

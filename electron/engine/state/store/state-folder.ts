@@ -42,8 +42,8 @@ function prepare(path: string): void {
 function unusable(path: string, error: unknown): FailureError {
   const nextStep = isDiskFull(error)
     ? 'Free some space on its disk, then try again.'
-    : 'Make sure that it is a folder owned by your user, or choose another one.';
-  const message = `The state folder ${path} cannot be used: ${(error as Error).message}`;
+    : 'Make sure that it is a directory owned by your user, or choose another directory.';
+  const message = `The state directory ${path} cannot be used: ${(error as Error).message}`;
   return new FailureError({ kind: 'stateFolderUnusable', message, nextStep }, { cause: error });
 }
 
@@ -65,8 +65,8 @@ function lockFolder(path: string, ownerFile: string): DatabaseSync {
     throw new FailureError(
       {
         kind: 'stateFolderInUse',
-        message: `Another engine${owner === null ? '' : ` (process ${owner.pid})`} is using the state folder ${path}.`,
-        nextStep: `Wait until it has exited: a single command exits by itself, a console when you close it.${owner === null ? '' : ` To identify it: ps -fp ${owner.pid}`}`,
+        message: `Another engine${owner === null ? '' : ` (process ${owner.pid})`} is using the state directory ${path}.`,
+        nextStep: `Wait until that engine has exited. A single command exits when it finishes, and a console exits when you close it.${owner === null ? '' : ` To identify it: ps -fp ${owner.pid}`}`,
       },
       { cause: error },
     );

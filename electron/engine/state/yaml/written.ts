@@ -27,11 +27,11 @@ function described(problem: YamlProblem, what: string): string {
     case 'unknownAlias':
       return `no "&${problem.name}" comes before "*${problem.name}".`;
     case 'secondDocument':
-      return `a file holds one ${what}.`;
+      return `a file can contain only one ${what}.`;
     case 'tooDeep':
-      return `lists and maps are nested ${MAX_NESTING} deep at most.`;
+      return `lists and maps can be nested at most ${MAX_NESTING} levels deep.`;
     case 'tooManyValues':
-      return `with its aliases written out, a ${what} has ${MAX_VALUES} values at most.`;
+      return `with its aliases expanded, a ${what} can have at most ${MAX_VALUES} values.`;
   }
 }
 
@@ -45,7 +45,7 @@ export function letters(word: string): string {
 }
 
 export function notKnown(word: string, known: readonly string[]): string {
-  return `"${word}" is not known here. Known: ${known.join(', ')}.`;
+  return `"${word}" is not valid here. Expected one of: ${known.join(', ')}.`;
 }
 
 /** The text as it was written, so that a host called 007 keeps its name. */

@@ -2,7 +2,7 @@
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
 export const MAY_REFUSE_ED25519 =
-  'If the key is there, the host may forbid its type, as FIPS mode forbids Ed25519: use one from `ssh-keygen -t ecdsa`.';
+  'If the key is already installed, the host may forbid its type, as FIPS mode forbids Ed25519: create a key with `ssh-keygen -t ecdsa`.';
 
 /** `announced`: the host's algorithms for logins. OpenSSH before 9.6 also announces those that it forbids. */
 export function adviceOnRefusedKeys(types: readonly string[], announced: readonly string[] | null): string {
@@ -10,8 +10,8 @@ export function adviceOnRefusedKeys(types: readonly string[], announced: readonl
     (one) => !one.includes('@'),
   );
   if (accepted.length > 0 && types.length > 0 && !types.some((type) => accepted.includes(type)))
-    return `The host accepts no key of the type ${listed(types, 'or')}. Give one of the type ${listed(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys there.`;
+    return `The host does not accept keys of type ${listed(types, 'or')}. Specify a key of type ${listed(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys on the host.`;
   const usual =
-    'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or give another key.';
+    'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or specify another key.';
   return types.includes('ssh-ed25519') ? `${usual} ${MAY_REFUSE_ED25519}` : usual;
 }

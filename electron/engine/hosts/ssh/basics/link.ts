@@ -116,6 +116,6 @@ export function noSessionFree(place: { host: string; command: ShellCommand }): S
     ...place,
     problem: 'no SSH session became free for the command in time',
     nextStep:
-      'Nothing was run. Other commands hold its sessions; if this keeps happening, allow more in its sshd_config (MaxSessions, 10 by default).',
+      "Nothing was run. Other commands are using all SSH sessions. If this keeps happening, allow more sessions in the host's sshd_config (MaxSessions, 10 by default).",
   });
 }

@@ -11,7 +11,7 @@ export type ShellCommand = string & { readonly [shellCommandBrand]: true };
 
 /** Quotes a text as one word for a POSIX shell. Throws if it contains a NUL character. */
 export function shellQuote(word: string): string {
-  if (word.includes('\0')) throw new TypeError('a shell word cannot hold a NUL');
+  if (word.includes('\0')) throw new TypeError('a shell word cannot contain a NUL');
   return /^[A-Za-z0-9_./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
@@ -35,7 +35,7 @@ export function sh(literals: TemplateStringsArray, ...values: ShellValue[]): She
     const value = values[index - 1];
     return value === undefined ? built + literal : built + quoteValue(value) + literal;
   });
-  if (text.includes('\0')) throw new TypeError('a command cannot hold a NUL');
+  if (text.includes('\0')) throw new TypeError('a command cannot contain a NUL');
   return text as ShellCommand;
 }
 

@@ -35,7 +35,7 @@ it('refuses a value in an unknown encoding, but not a comment', async () => {
 it('warns of a word that is no keyword, unless IgnoreUnknown names it', async () => {
   const world = worldWith('IgnoreUnknown My*\nHost db1\n Username ops\n ForwardAgent yes\n MyOwn 1\nHost db2\n');
   expect((await resolveSettings('db1', {}, world)).unknownKeywords).toEqual([
-    `${path} line 3: "Username" is no keyword of ssh_config, so the line is ignored`,
+    `${path} line 3: "Username" is not an ssh_config keyword, so the line is ignored`,
   ]);
   expect((await resolveSettings('db2', {}, world)).unknownKeywords).toEqual([]);
 });

@@ -47,8 +47,8 @@ export async function configuredTarget(
     throw new SshError({
       kind: 'badConfiguration',
       host: wish.name ?? wish.alias,
-      problem: `the SSH configuration of this computer cannot be used for it: ${error.message}`,
-      nextStep: `Correct it (ssh -G '${wish.alias}' shows what ssh reads) and check the host again; the host was not contacted.`,
+      problem: `the SSH configuration of this computer cannot be used for this host: ${error.message}`,
+      nextStep: `Correct the configuration (ssh -G '${wish.alias}' shows what ssh reads) and check the host again; the host was not contacted.`,
       cause: error,
     });
   }

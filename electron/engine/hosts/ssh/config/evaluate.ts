@@ -140,7 +140,7 @@ export class Evaluation {
   #passOver(line: FileLine): void {
     const ignored = this.settings.get('ignoreunknown')?.[0]?.toLowerCase() ?? '';
     if (otherKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
-    this.unknownKeywords.add(located(line, `"${line.written}" is no keyword of ssh_config, so the line is ignored`));
+    this.unknownKeywords.add(located(line, `"${line.written}" is not an ssh_config keyword, so the line is ignored`));
   }
 
   /**

@@ -22,7 +22,7 @@ export function hostKeyError(about: { host: string; offered: OfferedHostKey; jud
       ...place,
       kind: 'hostKeyRevoked',
       problem: `its host key is revoked: ${shown} (${where})`,
-      nextStep: 'Do not log in there: give the host a new key first.',
+      nextStep: 'Do not log in until the host has a new host key.',
     });
   }
   const { path, keyType, publicKey } = judgement.line;
@@ -31,7 +31,7 @@ export function hostKeyError(about: { host: string; offered: OfferedHostKey; jud
   return new SshError({
     ...place,
     kind: 'hostKeyChanged',
-    problem: `its host key has changed: it shows ${shown}, ${where} has ${known}`,
+    problem: `its host key has changed: it presents ${shown}, but ${where} has ${known}`,
     nextStep: `This may be a man-in-the-middle attack. If the host was reinstalled, remove its old key (${remove}) and trust the new one.`,
   });
 }

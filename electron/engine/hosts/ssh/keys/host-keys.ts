@@ -34,7 +34,7 @@ export async function trustHostKey(request: {
   const { path, offered } = request;
   const fingerprint = fingerprintOf(Buffer.from(offered.publicKey, 'base64'));
   if (fingerprint !== request.confirmedFingerprint) {
-    throw refusal(offered, 'the fingerprint that was confirmed is not the one that the host showed');
+    throw refusal(offered, 'the confirmed fingerprint does not match the key that the host presented');
   }
   const present = (await readIfPresent(path)) ?? '';
   const { verdict } = judgeHostKey(parseKnownHosts(present), offered);

@@ -25,27 +25,37 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
   if (opened.kind !== 'unusable') return;
   const { cause } = opened;
   if (PUBLIC_KEY.test(decodeText(text))) throw unreadable(target, only.path, { why: 'it is a public key', cause });
-  throw unreadable(target, only.path, { why: 'it is no private key that is understood', cause, sshMayRead: true });
+  throw unreadable(target, only.path, {
+    why: 'it is not a private key in a supported format',
+    cause,
+    sshMayRead: true,
+  });
 }
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
 export function waysWithKey({ name: host }: SshTarget, path: string): Advice {
   return advice(
-    `If ssh logs in with that key, convert it to OpenSSH's own format (ssh-keygen -p -f ${path}), or reach the host with the system's ssh.`,
+    `If ssh can log in with that key, convert it to OpenSSH's own format (ssh-keygen -p -f ${path}), or connect to the host with the system's ssh.`,
     { kind: 'useOpenSsh', host },
   );
 }
 
 /** Advice for a login that needs a `feature` which Synod's own SSH lacks. */
 export function needsOpenSsh({ name: host }: SshTarget, feature: string): Advice {
-  return advice(`Reach the host with the system's ssh: only that can use ${feature}.`, { kind: 'useOpenSsh', host });
+  return advice(`Connect to the host with the system's ssh: only that client can use ${feature}.`, {
+    kind: 'useOpenSsh',
+    host,
+  });
 }
 
 function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error; sshMayRead?: true }): SshError {
-  const otherFile = advice('Put a readable private key there and check the host again, or choose another key file.', {
-    kind: 'changeKeyFile',
-    host: target.name,
-  });
+  const otherFile = advice(
+    'Put a readable private key at that path and check the host again, or choose another key file.',
+    {
+      kind: 'changeKeyFile',
+      host: target.name,
+    },
+  );
   const ways = at.sshMayRead ? [otherFile, waysWithKey(target, path)] : [otherFile];
   return new SshError({
     kind: 'keyFileUnreadable',

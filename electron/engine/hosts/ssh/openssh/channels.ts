@@ -26,7 +26,7 @@ export class Channels {
 
   /** `more`: further fields for this kind of channel. Throws ChannelRefused. */
   async open(kind: string, more: readonly (string | number)[] = []): Promise<Channel> {
-    if (this.#hasEnded) throw new ChannelRefused('the connection has ended', undefined);
+    if (this.#hasEnded) throw new ChannelRefused('the connection is closed', undefined);
     const id = ++this.#lastId;
     const opened = Promise.withResolvers<Channel>();
     this.#opening.set(id, opened);
@@ -64,7 +64,7 @@ export class Channels {
   /** Called when the connection has ended. */
   end(): void {
     this.#hasEnded = true;
-    for (const { reject } of this.#opening.values()) reject(new ChannelRefused('the connection has ended', undefined));
+    for (const { reject } of this.#opening.values()) reject(new ChannelRefused('the connection is closed', undefined));
     for (const channel of this.#open.values()) channel.end();
     this.#opening.clear();
     this.#open.clear();

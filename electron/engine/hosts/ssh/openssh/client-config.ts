@@ -136,7 +136,8 @@ function unwritable(target: SshTarget, value: string): SshError {
   return new SshError({
     kind: 'badConfiguration',
     host: hostLabel(target),
-    problem: `${JSON.stringify(value)} cannot be given to the system's ssh`,
-    nextStep: 'Use a name of letters, digits, ".", "-" and "_" for it, or reach this host with the builtin transport.',
+    problem: `${JSON.stringify(value)} cannot be passed to the system's ssh`,
+    nextStep:
+      'Use a name that contains only letters, digits, ".", "-" and "_", or connect to this host with the builtin transport.',
   });
 }

@@ -68,7 +68,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     ([, methods]) => ({
       kind: 'authFailed',
       problem: `the host refused the login; it accepts ${methods}`,
-      nextStep: `Check the user name, and that the key or certificate is one that the host accepts: 'ssh -v' to it shows what is offered. ${MAY_REFUSE_ED25519}`,
+      nextStep: `Check the user name, and that the host accepts the key or certificate ('ssh -v' shows which keys are offered). ${MAY_REFUSE_ED25519}`,
     }),
   ],
   [
@@ -77,7 +77,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
       kind: 'protocol',
       problem: `the SSH handshake failed: ${line}`,
       nextStep:
-        'Check that this port is an SSH server; if it is, that it shares algorithms with this ssh (ssh -v shows them).',
+        'Check that an SSH server listens on this port and that it shares algorithms with this ssh (ssh -v shows them).',
     }),
   ],
   [/^kex_exchange_identification: /, () => TURNED_AWAY],
@@ -85,8 +85,8 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     /^unix_listener: .*|^ControlPath too long.*|^ControlSocket .*/,
     ([line]) => ({
       kind: 'localFile',
-      problem: `ssh cannot make its control socket on this computer: ${line}`,
-      nextStep: 'Give the console a shorter or writable folder for sockets ($XDG_RUNTIME_DIR or $TMPDIR).',
+      problem: `ssh cannot create its control socket on this computer: ${line}`,
+      nextStep: 'Set $XDG_RUNTIME_DIR or $TMPDIR to a writable directory with a short path.',
     }),
   ],
 ];
@@ -104,8 +104,8 @@ export function clientFailure(target: SshTarget, stderr: string): SshError {
       const match = pattern.exec(line);
       if (match !== null) return errorOf(target, reason(match), { line, stderr });
     }
-  const last = lines.at(-1) ?? 'it wrote nothing';
-  const nextStep = `Try it by hand: ssh -v ${target.openSsh?.alias ?? target.address}.`;
+  const last = lines.at(-1) ?? 'no output';
+  const nextStep = `Try to connect manually: ssh -v ${target.openSsh?.alias ?? target.address}.`;
   return errorOf(
     target,
     { kind: 'protocol', problem: `ssh exited before it had logged in: ${last}`, nextStep },

@@ -6,15 +6,15 @@ import { SshError } from '../basics/ssh-error.ts';
 export async function sshClient(host: string, searchPath?: string): Promise<string> {
   if (!canShareSshConnections) {
     throw noClient(host, {
-      problem: "the OpenSSH client of Windows cannot share a connection, which the transport 'openssh' needs",
-      nextStep: "Reach the host with the transport 'builtin', or run the console on Linux.",
+      problem: "the Windows OpenSSH client cannot share a connection, which the transport 'openssh' needs",
+      nextStep: "Connect to the host with the transport 'builtin', or run the console on Linux.",
     });
   }
   const path = findProgram(['ssh'], searchPath);
   if (path !== null) return path;
   throw noClient(host, {
-    problem: 'this computer has no OpenSSH client: there is no program ssh in $PATH; the host was not contacted',
-    nextStep: "Install it (Debian: openssh-client), or reach the host with the transport 'builtin'.",
+    problem: 'this computer has no OpenSSH client: ssh was not found in $PATH; the host was not contacted',
+    nextStep: "Install it (Debian: openssh-client), or connect to the host with the transport 'builtin'.",
   });
 }
 

@@ -74,7 +74,7 @@ async function makeFolder(): Promise<string> {
   const bases = [process.env['XDG_RUNTIME_DIR'] ?? '', tmpdir(), '/tmp'].filter((base) => base.startsWith('/'));
   const name = 'synod-ssh-';
   const isShort = (base: string): boolean => Buffer.byteLength(join(base, `${name}XXXXXX`)) <= LONGEST_FOLDER_BYTES;
-  let problem: unknown = new Error('no folder for sockets');
+  let problem: unknown = new Error('no directory for sockets');
   for (const base of bases.filter(isShort)) {
     try {
       return await mkdtemp(join(base, name));

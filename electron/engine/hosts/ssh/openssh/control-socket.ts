@@ -39,7 +39,7 @@ export async function connectControlSocket(path: string): Promise<ControlConnect
       else if (type === PROXY) {
         isProxy = true;
         resolve();
-      } else reject(new Error(`the control socket of ssh answered ${type}: it has no proxy mode (OpenSSH 7.4)`));
+      } else reject(new Error(`the ssh control socket responded with ${type}: it has no proxy mode (OpenSSH 7.4)`));
     });
     socket.once('error', reject);
     socket.once('close', () => reject(new Error('ssh closed its control socket')));

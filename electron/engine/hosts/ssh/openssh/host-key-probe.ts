@@ -78,6 +78,6 @@ function refusedByOpenSsh(target: SshTarget, stderr: string): SshError {
     kind: 'hostKeyRevoked',
     host: hostLabel(target),
     problem: `its host key is known to Synod, but the system's ssh refuses it: ${stderr.trim().split('\n').at(-2) ?? ''}`,
-    nextStep: 'Check KnownHostsCommand in the SSH configuration before you log in there.',
+    nextStep: 'Check KnownHostsCommand in the SSH configuration before you log in to the host.',
   });
 }

@@ -50,7 +50,7 @@ export class LoginClock {
       host,
       problem: `ssh did not log in within ${timeoutMs} ms`,
       nextStep:
-        'Check the address, that the host is up and not frozen, and that no firewall drops the port; then try again.',
+        'Check the address, that the host is up and not frozen, and that no firewall blocks the port; then try again.',
     });
   }
 

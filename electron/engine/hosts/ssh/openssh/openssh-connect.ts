@@ -68,7 +68,7 @@ function notStarted(host: string, cause: Error): SshError {
     kind: 'localFile',
     host,
     problem: `the system's ssh could not be used on this computer: ${cause.message}`,
-    nextStep: 'Nothing was run. Fix that on this computer, or reach the host with the builtin transport.',
+    nextStep: 'Nothing was run. Fix the problem on this computer, or connect to the host with the builtin transport.',
     cause,
   });
 }

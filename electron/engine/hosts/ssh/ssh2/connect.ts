@@ -98,7 +98,7 @@ class Attempt {
     if (options.stream !== undefined) this.#stage = 'greeting';
     // The ProxyCommand may have ended while this attempt waited for its turn. There would be no further event.
     if (options.stream?.destroyed === true) {
-      this.#fail(this.#errorFrom(options.stream.errored ?? new Error('what leads to the host has ended')));
+      this.#fail(this.#errorFrom(options.stream.errored ?? new Error('the tunnel to the host has closed')));
       return;
     }
     client.connect({
@@ -181,10 +181,10 @@ class Attempt {
       host: hostLabel(this.#parts.target),
       problem: reached
         ? `accepted the connection but did not finish the SSH handshake within ${timeoutMs} ms`
-        : `no answer within ${timeoutMs} ms`,
+        : `no response within ${timeoutMs} ms`,
       nextStep: reached
-        ? 'The host may be frozen or overloaded: look at its console, then try again.'
-        : 'Check the address, that the host is up, and that no firewall drops the port; then try again.',
+        ? 'The host may be frozen or overloaded. Check its console, then try again.'
+        : 'Check the address, that the host is up, and that no firewall blocks the port; then try again.',
     });
   }
 
@@ -198,8 +198,9 @@ class Attempt {
     if (/lost before handshake/.test(cause.message)) return new SshError({ ...TURNED_AWAY, host, cause });
     const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
     if (unshared !== undefined) {
-      const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's own SSH has`;
-      const needed = unshared === 'key exchange' ? 'others, such as a post-quantum exchange' : 'others';
+      const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's built-in SSH client supports`;
+      const needed =
+        unshared === 'key exchange' ? 'other algorithms, such as a post-quantum key exchange' : 'other algorithms';
       return new SshError({
         kind: 'protocol',
         host,
@@ -213,7 +214,7 @@ class Attempt {
       host,
       problem: `the SSH handshake failed: ${cause.message}`,
       nextStep:
-        'Check that this port is an SSH server; if it is, that it shares algorithms with Synod (ssh -v shows them).',
+        'Check that an SSH server listens on this port and that it shares algorithms with Synod (ssh -v shows them).',
       cause,
     });
   }
@@ -236,7 +237,7 @@ class Attempt {
     const { target } = this.#parts;
     const { unsupportedKey, hadPassword } = this.#login;
     if (target.onlyOpenSsh !== undefined)
-      return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for it`);
+      return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for this host`);
     if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
     return hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
   }
@@ -244,16 +245,16 @@ class Attempt {
 
 /** Advice after a wrong password. */
 export const WRONG_PASSWORD =
-  'Check the user name and the password, then give the password again; or log in with a key that the host knows.';
+  'Check the user name and the password, then enter the password again, or log in with a key that the host knows.';
 
 /** The host counts all offered keys, and ended the login before the right one was offered. */
 export function tooManyKeys(target: SshTarget, cause: Error): SshError {
   return new SshError({
     kind: 'authFailed',
     host: hostLabel(target),
-    problem: 'the host ended the login: too many keys were offered to it',
+    problem: 'the host aborted the login: too many keys were offered to it',
     nextStep:
-      'Name the one key for it: IdentityFile and "IdentitiesOnly yes" in the SSH configuration, or a key of its own in Synod.',
+      'Specify a single key for this host: set IdentityFile and "IdentitiesOnly yes" in the SSH configuration, or choose a key file in Synod.',
     cause,
   });
 }
@@ -264,9 +265,9 @@ export function tooManyKeys(target: SshTarget, cause: Error): SshError {
  */
 export const TURNED_AWAY = {
   kind: 'protocol',
-  problem: 'it ended the connection before the SSH handshake',
+  problem: 'the host closed the connection before the SSH handshake',
   nextStep:
-    'Wait a minute and try again: it may be starting, busy, or turn this computer away after logins that failed. Else check that this port is an SSH server.',
+    'Wait a minute and try again: the host may be starting, busy, or rejecting this computer after failed logins. Otherwise, check that an SSH server listens on this port.',
 } as const;
 
 export function passphraseNeeded(target: SshTarget, locked: { path: string; wasWrong: boolean }): SshError {
@@ -275,9 +276,9 @@ export function passphraseNeeded(target: SshTarget, locked: { path: string; wasW
     kind: 'passphraseNeeded',
     host: hostLabel(target),
     problem: wasWrong
-      ? `the passphrase that was given does not open the key ${path}`
-      : `the key ${path} on this computer is encrypted, and its passphrase was not given`,
-    nextStep: `Give the passphrase of ${path}; it is not written down.`,
+      ? `the passphrase does not decrypt the key ${path}`
+      : `the key ${path} on this computer is encrypted, and its passphrase was not provided`,
+    nextStep: `Enter the passphrase for ${path}. It is not saved to disk.`,
   });
 }
 
@@ -299,7 +300,7 @@ function abortedBeforeConnect(target: SshTarget): SshError {
   return new SshError({
     kind: 'aborted',
     host: hostLabel(target),
-    problem: 'connecting was called off',
-    nextStep: 'Nothing was run. Start again when you want to.',
+    problem: 'connecting was cancelled',
+    nextStep: 'Nothing was run. You can try again at any time.',
   });
 }

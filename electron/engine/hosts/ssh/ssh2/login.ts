@@ -169,8 +169,8 @@ export class Login {
   }
 
   #interactiveMethod(auth: Way<'interactive'>, allowed: Accepted): AnyAuthMethod | null {
-    if (!accepts(allowed, 'keyboard-interactive')) return this.#skip('questions: the host asks none');
-    this.tried.push('questions of the host: the answers did not serve');
+    if (!accepts(allowed, 'keyboard-interactive')) return this.#skip('keyboard-interactive: not offered by the host');
+    this.tried.push('keyboard-interactive: the responses were not accepted');
     return {
       type: 'keyboard-interactive',
       username: this.#target.user,

@@ -154,10 +154,10 @@ export function notForwarded(
   return new SshError({
     kind: 'unreachable',
     host,
-    problem: `it ${prohibited ? 'may not' : 'cannot'} connect to ${place.address} port ${place.port}: ${cause.message}`,
+    problem: `it ${prohibited ? 'is not allowed to' : 'cannot'} connect to ${place.address} port ${place.port}: ${cause.message}`,
     nextStep: prohibited
-      ? 'Allow it there (AllowTcpForwarding, PermitOpen in sshd_config), or use another jump host.'
-      : 'Check that address and that the host there is up; the jump host itself was reached.',
+      ? 'Allow forwarding on the jump host (AllowTcpForwarding, PermitOpen in sshd_config), or use another jump host.'
+      : 'Check the address and that the target host is up. The jump host itself was reached.',
     cause,
   });
 }

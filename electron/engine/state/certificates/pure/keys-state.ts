@@ -27,17 +27,17 @@ interface Observed {
 }
 
 const sentences = {
-  interrupted: 'The replacement of its certificates is not finished. Continue it.',
+  interrupted: "The replacement of the cluster's certificates is not finished. Continue it.",
   paused:
-    'The replacement of its CA is not finished: both are trusted. Give all clients their new files, then finish it.',
+    "The replacement of the cluster's CA is not finished: both CAs are trusted. Distribute the new files to all clients, then finish the replacement.",
   keepsFormer:
-    'Its nodes still trust a CA whose key is not on this computer. Give all clients their new files, then finish the replacement.',
+    'The nodes still trust a CA whose key is not on this computer. Distribute the new files to all clients, then finish the replacement.',
 } as const;
 
 /** Finishing here would drop the newer authority, and with it every client that has moved. */
 export function whenSuperseded(cluster: string): Advice {
   return advice(
-    'Another console began to replace its CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, put a new CA in place: clients keep working.',
+    "Another console started to replace the cluster's CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, install a new CA: clients keep working.",
     { kind: 'replaceLostAuthority', cluster },
   );
 }
@@ -56,7 +56,7 @@ export function underLaterAuthority<Member extends { readonly sample: Pick<NodeS
 
 export function sayLaterAuthority(cluster: string, host: string | undefined): Advice {
   return advice(
-    `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Take the cluster over again.`,
+    `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Adopt the cluster again.`,
     { kind: 'adoptCluster', host },
   );
 }
@@ -67,12 +67,12 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
   if (replacement === 'superseded') return [whenSuperseded(cluster)];
   const missing = members.filter(({ nodeId }) => keys.leftOut.includes(nodeId));
   const silent = missing.filter(({ fresh }) => !fresh);
-  const orElse = silent.length === 0 ? '' : ' If a host is gone for good, remove or replace its node.';
+  const orElse = silent.length === 0 ? '' : ' If a host is permanently gone, remove or replace its node.';
   const unfinished: Advice[] = [];
   if (missing.length > 0 && replacement !== 'interrupted')
     unfinished.push(
       advice(
-        `The last replacement of certificates left out ${listed(missing.map(({ name }) => name))}. Replace them again once every host answers.${orElse}`,
+        `The last certificate replacement skipped ${listed(missing.map(({ name }) => name))}. Replace the certificates again once every host responds.${orElse}`,
         wayToRenew(cluster, keys),
         ...silent.map(({ name: node }) => ({ kind: 'removeNode', cluster, node }) as const),
       ),
@@ -86,6 +86,6 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
 
 export function sayDamagedKeys({ cluster, keys }: Observed): Advice[] {
   if (!keys?.damaged) return [];
-  const text = `Damaged on this computer: ${listed(keys.damaged)}. Replace the certificates, which writes new ones.`;
+  const text = `Damaged files on this computer: ${listed(keys.damaged)}. Replace the certificates to create new files.`;
   return [advice(text, wayToRenew(cluster.name, keys))];
 }
