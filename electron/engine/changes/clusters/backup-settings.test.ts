@@ -51,16 +51,16 @@ function outcomeOf(change: BackupChange, stored: Partial<StoredCluster> = {}) {
 
 it('says where backups go, and what is missing until one is taken', () => {
   expect(outcomeOf(folder('/mnt/b'))).toContain('/mnt/b');
-  expect(outcomeOf({})).not.toContain('None is taken');
-  expect(outcomeOf({}, { settings: {} })).toContain('until you set how often');
+  expect(outcomeOf({})).not.toContain('No backups are taken');
+  expect(outcomeOf({}, { settings: {} })).toContain('until you set a backup interval');
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: {} };
   expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
 });
 
 it('says that a store which is given up keeps what it has', () => {
   for (const change of [folder('/mnt/b'), { store: null }])
-    expect(outcomeOf(change)).toContain(`What was sent to ${store.url} stays there`);
-  expect(outcomeOf({ store })).not.toContain('stays there');
+    expect(outcomeOf(change)).toContain(`Files already sent to ${store.url} stay there`);
+  expect(outcomeOf({ store })).not.toContain('stay there');
 });
 
 it.for<[boolean, BackupChange, Partial<StoredCluster>]>([
@@ -75,7 +75,7 @@ it.for<[boolean, BackupChange, Partial<StoredCluster>]>([
 it.for([{ sessionToken: 'brief' }, { store: { ...store, url: 'https://bucket.s3.test' }, secretKey: 'hush' }])(
   'refuses %j only for older nodes',
   (change) => {
-    expect(() => outcomeOf(change, older)).toThrow('another release');
+    expect(() => outcomeOf(change, older)).toThrow('a different release');
     expect(() => outcomeOf(change)).not.toThrow();
   },
 );

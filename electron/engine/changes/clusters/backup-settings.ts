@@ -50,22 +50,22 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
     const { name, settings, place, releaseVersion, lastApplied = { settings } } = facts.cluster;
     const isOlder = releaseVersion !== facts.releaseVersion;
     if (isOlder) checkForOlderNodes(facts.cluster, order);
-    const missing = settings?.backupEveryMs === undefined ? 'set how often' : "apply the cluster's plan";
+    const missing = settings?.backupEveryMs === undefined ? 'set a backup interval' : "apply the cluster's plan";
     const storeBefore = facts.present.duties.backups?.store;
     const left = storeBefore && locationOf(storeBefore);
     return planDuties(facts, {
-      title: `Change the backups of ${name}`,
+      title: `Change the backup settings of ${name}`,
       edit: (present) => withBackups(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
           ...(facts.warnings ?? []),
           ...(left !== undefined && left !== (backups.store && locationOf(backups.store))
-            ? [`What was sent to ${left} stays there, and is no longer listed or deleted.`]
+            ? [`Files already sent to ${left} stay there, but are no longer listed or deleted.`]
             : []),
-          ...(lastApplied.settings?.backupEveryMs === undefined ? [`None is taken until you ${missing}.`] : []),
+          ...(lastApplied.settings?.backupEveryMs === undefined ? [`No backups are taken until you ${missing}.`] : []),
           ...(place === 'system' && wanted.store?.kind === 'folder' && isOlder
-            ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that folder."]
+            ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that directory."]
             : []),
         ].join(' '),
     });
@@ -101,18 +101,22 @@ async function checkDirectory(
 /** Throws FailureError `badInput`. */
 export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {
   if (recipients) await encrypterFor(recipients);
-  if (store?.kind === 's3' && !URL.canParse(store.url)) throw badInput(`${store.url} is no URL.`, 'Correct it.');
+  if (store?.kind === 's3' && !URL.canParse(store.url))
+    throw badInput(`${store.url} is not a valid URL.`, 'Correct the URL.');
   if (store?.kind === 's3' && store.ca !== undefined && !isCertificate(store.ca))
-    throw badInput('The CA for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
+    throw badInput(
+      'The CA for S3 is not a valid certificate.',
+      'Specify a PEM file that contains certificates and no private key.',
+    );
   if (store?.kind === 's3' && store.sseKmsKeyId !== undefined && !store.sse?.startsWith('aws:kms'))
-    throw badInput('A KMS key requires server-side encryption with KMS.', 'Choose aws:kms, or leave the key out.');
+    throw badInput('A KMS key requires server-side encryption with KMS.', 'Choose aws:kms, or omit the key.');
   if (store?.kind !== 'folder') return;
   const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
   const own = hostPlace('system').roots.find(isIn);
-  if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a folder outside it.');
+  if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a directory outside it.');
   const hidden = place === 'system' ? HIDDEN_FOLDERS.find(isIn) : undefined;
   if (hidden !== undefined)
-    throw badInput(`Nodes in the system place cannot see ${hidden}.`, 'Choose a folder outside it.');
+    throw badInput(`Nodes in the system installation mode cannot access ${hidden}.`, 'Choose a directory outside it.');
 }
 
 /** They would ignore a session token or server-side encryption, and refuse all their duties for an address without a path. */
@@ -125,7 +129,7 @@ function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: Ba
   if (!feature) return;
   throw new FailureError({
     kind: 'badInput',
-    message: `The nodes of ${name} run another release, which may not know ${feature}.`,
+    message: `The nodes of ${name} run a different release, which may not support ${feature}.`,
     nextStep: 'Apply the plan first, which upgrades them. Nothing was changed.',
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
@@ -162,6 +166,6 @@ export function withBackups(
   throw new FailureError({
     kind: 's3LoginNeeded',
     message: `The secret key for ${store.url} is missing.`,
-    nextStep: 'Give it with the access key. Nothing was changed.',
+    nextStep: 'Specify it together with the access key. Nothing was changed.',
   });
 }

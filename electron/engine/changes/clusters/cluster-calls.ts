@@ -65,8 +65,8 @@ function beginApply(
     message:
       plan === null
         ? `There is no cluster ${name}, and none was planned.`
-        : `No plan ${plan} of ${name} is known here.`,
-    nextStep: 'Plan it first.',
+        : `This console has no plan ${plan} for ${name}.`,
+    nextStep: 'Create a plan first.',
     remedies: [{ kind: existing ? 'showPlan' : 'planNewCluster', cluster: name }],
   });
 }

@@ -99,8 +99,8 @@ function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewFacts
   if (store.listClusters().some(({ name }) => name === cluster.name))
     throw new FailureError({
       kind: 'busy',
-      message: `Another command has begun to create ${cluster.name} meanwhile. This one changed nothing.`,
-      nextStep: 'Wait until that has ended.',
+      message: `Another command has already started creating ${cluster.name}. This command changed nothing.`,
+      nextStep: 'Wait for the other command to finish.',
     });
   keysOf(cluster.clusterId).issuers.begin(ca === undefined ? null : cas.get(ca));
   store.transaction(() => {

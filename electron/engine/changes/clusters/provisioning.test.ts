@@ -63,7 +63,7 @@ describe('an apply', () => {
     [['start'], ['start', 'check']],
     [
       ['update', 'restart'],
-      ['bring', 'restart', 'check'],
+      ['update', 'restart', 'check'],
     ],
   ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
     const pending = [{ steps: changes.map((change) => ({ change })) }] as PlanRecord['hosts'];
@@ -74,7 +74,7 @@ describe('an apply', () => {
   it('shows that it deletes an abandoned node', () => {
     const leftovers = [{ ...nodes[0]!.member, isAbandoned: true as const }];
     expect(runsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
-      'remove the abandoned node-1 with its data',
+      'remove the abandoned node node-1 with its data',
     );
   });
 
@@ -169,7 +169,7 @@ describe('a destruction', () => {
     [
       'system',
       '/etc/synod/nodes/ID, /var/lib/synod/ID',
-      ['remove the timer that reads the drives for it'],
+      ['remove the timer that checks drive health for the node'],
       '/opt/synod',
     ],
   ] as const)(
@@ -183,7 +183,7 @@ describe('a destruction', () => {
         `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
         ...timer,
         `remove the programs (runtime, release) in ${programs} that no other node there uses`,
-        'check that nothing of it is left',
+        'check that the node is completely removed',
       ];
       expect(await previewDestruction(parts, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
     },

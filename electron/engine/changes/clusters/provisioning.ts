@@ -140,10 +140,10 @@ function linesOf(agreed: PlanRecord | null): ApplyLines {
   const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
     pending === undefined || pending.some((change) => changes.includes(change)) ? [line] : [];
   return {
-    install: ifPending(['create', 'update', 'remove'], 'bring the files up to date, on all hosts at the same time'),
+    install: ifPending(['create', 'update', 'remove'], 'update the files on all hosts in parallel'),
     start: [
-      ...ifPending(['start'], 'start the nodes that do not run'),
-      ...ifPending(['restart'], 'restart the nodes that need it one after the other, the leader last'),
+      ...ifPending(['start'], 'start the nodes that are not running'),
+      ...ifPending(['restart'], 'restart the nodes that need a restart, one at a time, with the leader last'),
     ],
   };
 }
@@ -189,14 +189,14 @@ const markProvisioned: ClusterStep = {
 
 function outcomeOf(rollout: Rollout, startedAtUnixMs: number): string {
   const { parts, cluster, changes, stopped, behind } = rollout;
-  const serves = `serves on ${counted(phase.startedMembers(rollout).length, 'node')}`;
-  const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} stopped before, and left so)`;
-  const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready and has no quorum'}${staying}`;
+  const serves = `is serving on ${counted(phase.startedMembers(rollout).length, 'node')}`;
+  const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} already stopped and not started)`;
+  const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready but has no quorum'}${staying}`;
   if (changes === 0) return `Nothing to do: ${state}.`;
   const note =
     behind.length === 0
       ? ''
-      : ` ${namesOf(behind)} ${behind.length === 1 ? 'was' : 'were'} not seen to load the new certificates. Check the cluster's status.`;
+      : ` ${namesOf(behind)} did not confirm loading the new certificates. Check the cluster's status.`;
   return `${state} after ${((parts.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
 }
 
@@ -218,7 +218,7 @@ export async function previewApply(
   // Above the quota, a restart may be the only repair. Otherwise it waits for the other nodes.
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
-  const outage = `Only ${working.length} of ${voters.length} voters work, so each restart takes the quorum: reads, deletes and leases stop too for some seconds.`;
+  const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
   const ofOutage = stopsWrites && { stopsWrites, warnings: [outage, ...plan.warnings] };
   return { ...withLeftovers(plan, parts, cluster), runs, ...ofOutage };
 }

@@ -114,7 +114,8 @@ export async function build({ resources }: ClusterContext, order: BuildOrder, si
   } catch (cause) {
     if (isAbort(cause)) throw cause;
     const { stderr = '' } = cause as { stderr?: string };
-    const said = stderr.trim().split('\n').at(-1) || `it ended with ${ran.child.signalCode ?? ran.child.exitCode}`;
+    const said =
+      stderr.trim().split('\n').at(-1) || `the process exited with ${ran.child.signalCode ?? ran.child.exitCode}`;
     throw new FailureError(
       {
         kind: 'notSalvaged',
@@ -123,7 +124,7 @@ export async function build({ resources }: ClusterContext, order: BuildOrder, si
         stderr,
         message: `This computer could not build a snapshot from the disks: ${said}. No data was touched.`,
         nextStep:
-          "It needs as much memory as a node, and space in the state folder for the nodes' data twice. Make room, then run this again.",
+          "Building the snapshot needs as much memory as a node, and space in the state directory for two copies of the nodes' data. Free up memory or disk space, then run this again.",
       },
       { cause },
     );

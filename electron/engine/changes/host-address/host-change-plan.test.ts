@@ -47,7 +47,7 @@ it.for([
     'Not there.',
   ],
   ['a login with another home', factsOf(carried(3), { login: otherHome }), '/home/other'],
-  ['a login without root, in the system place', factsOf(inSystem), 'may not become root'],
+  ['a login without root, in the system place', factsOf(inSystem), 'cannot become root'],
 ] as const)('refuses %s', ([, facts, why]) => {
   expect(judgeHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
 });

@@ -93,7 +93,9 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
   if ('failure' in login) {
     const why = failureAsAdvice(login.failure);
     const named = textOf(why).includes(wanted.address) ? [] : [`${sayLogin(wanted)}:`];
-    const trust = advice('To trust it, give its fingerprint with the change.', { kind: 'trustHostKey' });
+    const trust = advice('To trust the host key, specify its fingerprint when you change the host.', {
+      kind: 'trustHostKey',
+    });
     return [joined([...named, why, ...(login.failure.kind === 'hostKeyUnknown' ? [trust] : [])])];
   }
   const { home, privilege } = login.facts;
@@ -101,10 +103,12 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
   const refusals = [...login.unfit];
   if (places.has('home') && before.facts !== null && home !== before.facts.home)
     refusals.push(
-      `The nodes of ${before.name} are in ${before.facts.home}, and ${wanted.user} has ${home}: log in as ${before.user}, or as another who has that home.`,
+      `The nodes on ${before.name} are installed in ${before.facts.home}, but the home directory of ${wanted.user} is ${home}. Log in as ${before.user}, or as another user with the same home directory.`,
     );
   if (places.has('system') && privilege === 'none')
-    refusals.push(`${wanted.user} may not become root on ${before.name}, and its nodes are in the system's folders.`);
+    refusals.push(
+      `${wanted.user} cannot become root on ${before.name}, where nodes are installed in system directories.`,
+    );
   return refusals;
 }
 
@@ -113,19 +117,19 @@ export function behindOf({ before, moves }: Move, { cluster, status, hasKey, awa
   const { name } = cluster;
   // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
   const unfinished = reseedInTheWay(status);
-  if (unfinished !== null) return { waits: true, why: joined([`${name} does not follow yet.`, unfinished]) };
+  if (unfinished !== null) return { waits: true, why: joined([`${name} cannot be updated yet.`, unfinished]) };
   if (!moves && !hasKey) {
-    const kept = `The hosts of ${name} keep their record of ${before.name} as it is, so other consoles do not learn of this.`;
+    const kept = `The hosts of ${name} keep their old record of ${before.name}, so other consoles will not see this change.`;
     return { waits: true, why: joined([kept, sayNoKey(cluster)]) };
   }
   if (away.length === 0) return null;
   const waits = !isMajority(status.members.length - away.length, status.members.length);
-  const they = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer`;
+  const they = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
   const what =
     away.length === 1
       ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
       : 'If they have moved, change their addresses too. Otherwise bring them back and apply the plan';
-  const who = waits ? `The nodes of ${name} do not follow yet` : `Not all nodes of ${name} follow yet`;
+  const who = waits ? `The nodes of ${name} cannot be updated yet` : `Not all nodes of ${name} can be updated yet`;
   return { waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) };
 }
 
@@ -135,14 +139,14 @@ function sayStopped({ cluster: { name }, status, stopped }: CarriedCluster): Adv
   const held = 'Start it first: until then no other node can be restarted, and the change stays unfinished.';
   return down.map(({ name: node }) =>
     joined([
-      `${node} of ${name} was stopped, and is not started by this.`,
+      `${node} of ${name} was stopped, and this change does not start it.`,
       ...(isNeeded ? [advice(held, { kind: 'startNode', cluster: name, node })] : []),
     ]),
   );
 }
 
 function sayStale(other: StoredHost, { name, address }: StoredHost): string {
-  return `${other.name} is on record at ${address}, too, where ${name} answers: change its address next.`;
+  return `${other.name} is also registered at ${address}, where ${name} responds. Change the address of ${other.name} next.`;
 }
 
 export function sayLogin({ user, address, port }: StoredHost): string {

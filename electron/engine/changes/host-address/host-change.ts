@@ -88,11 +88,11 @@ export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
         {
           title: 'Write the record',
           risk: 'changesHost',
-          says: 'write it into the record that its hosts keep',
+          says: "write the change to the record on the cluster's hosts",
           run: () => undefined,
         },
       ],
-      outcome: () => `The hosts of ${facts.before.name} have it on record.`,
+      outcome: () => `The hosts of ${facts.before.name} have recorded the change.`,
     };
   },
 };
@@ -106,7 +106,7 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
     const row = stepName(wanted, 'Store the settings');
     const done = `The new settings of ${wanted.name} are stored.`;
     const wayOn = advice(
-      'Apply the plan of each of its clusters.',
+      'Apply the plan of each cluster on this host.',
       ...clusters.map(({ cluster }) => ({ kind: 'applyPlan', cluster: cluster.name }) as const),
     );
     const sayFollowing = ({ cluster, stored }: Facts['clusters'][number]) =>
@@ -123,7 +123,7 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
         {
           title: row.step,
           risk: 'none',
-          says: `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
+          says: `log in as ${sayLogin(wanted)}, and use the host key to verify that it is the same machine`,
           rows: [row],
           run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
         },

@@ -58,22 +58,22 @@ export function linesOfMove(member: StoredMember, host: StoredHost): ApplyLines 
   const wanted = nodeAddressesOf(host);
   const { peer, client } = listenAddressesOf(wanted);
   const names = listed([...new Set([wanted.address, clientAddressOf(wanted)])]);
-  const where = wanted.address === member.address ? 'is there' : `has moved there from ${member.address}`;
+  const where = wanted.address === member.address ? 'is at that address' : `has moved from ${member.address}`;
   const isOnlyListening =
     wanted.address === member.address &&
     wanted.clientAddress === member.clientAddress &&
     !isDeepStrictEqual(nodeAddressesOf(member), wanted);
-  const tells = `put certificates for ${names} on ${host.name}, and tell all nodes that its node ${where}`;
+  const tells = `install certificates for ${names} on ${host.name}, and notify all nodes that its node ${where}`;
   const restarts = isOnlyListening
     ? `restart ${member.name}, unless writes would stop without it`
-    : 'restart its nodes one after the other, the leader last, and none without which writes would stop';
+    : "restart the cluster's nodes one at a time, the leader last, skipping any node without which writes would stop";
   const listens =
     peer === wanted.address && client === peer
       ? []
-      : [`let ${member.name} listen on ${peer} for peers and on ${client} for clients`];
+      : [`configure ${member.name} to listen on ${peer} for peers and on ${client} for clients`];
   return {
     install: isOnlyListening ? listens : [...listens, tells],
-    start: [`${restarts}; other pending changes are applied with it`],
+    start: [`${restarts}; other pending changes are also applied`],
   };
 }
 
@@ -91,9 +91,12 @@ export function portsInTheWay(
     const onPort = is.listeners.filter((one) => one.port === port);
     const isTaken = onPort.length > 1 && (isWildcard(address) || onPort.some((one) => one.address === address));
     if (!isTaken || address === listeningIn(was)[purpose].resolved) return [];
-    const nextStep = `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or choose another address.`;
+    const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or choose another address.`;
     return [
-      refusing('portInUse', fail(`port ${port}`, `Something else listens on port ${port} of ${address}`, nextStep)),
+      refusing(
+        'portInUse',
+        fail(`port ${port}`, `Another process is listening on port ${port} of ${address}`, nextStep),
+      ),
     ];
   });
 }

@@ -39,16 +39,16 @@ export interface Waiting {
 }
 
 const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
-  held: ['busy', 'Wait until that has ended.'],
-  wouldLoseQuorum: ['wouldLoseQuorum', 'Bring back the nodes that do not work.'],
-  degraded: ['degraded', 'Bring back the nodes that do not work, or allow a degraded cluster.'],
+  held: ['busy', 'Wait for it to finish.'],
+  wouldLoseQuorum: ['wouldLoseQuorum', 'Bring back the nodes that are not working.'],
+  degraded: ['degraded', 'Bring back the nodes that are not working, or allow a degraded cluster.'],
   tooFewVoters: [
     'wouldLoseQuorum',
-    'Add nodes until three vote. If writes may stop, silence the alerts and do the work by hand.',
+    'Add nodes until there are three voters. If a write outage is acceptable, silence the alerts and do the work manually.',
   ],
-  stillLeads: ['transferFailed', 'Move the leader first.'],
-  notLevel: ['notBack', 'Bring the node back, or force the end of the maintenance.'],
-  noAnswer: ['noAnswer', 'Look at the status, which also shows whether the host is in maintenance.'],
+  stillLeads: ['transferFailed', 'Transfer leadership first.'],
+  notLevel: ['notBack', 'Bring the node back, or force the maintenance to end.'],
+  noAnswer: ['noAnswer', 'Check the status, which also shows whether the host is in maintenance.'],
   tooOld: ['nodeTooOld', 'Upgrade the cluster first.'],
 };
 
@@ -138,7 +138,10 @@ export class MaintenanceLocks {
     const { members } = nodes.status(clusterId);
     const old = members.find(({ sample }) => sample !== null && sample.maintenance === undefined);
     if (old)
-      return { kind: 'tooOld', reason: `${old.name} of ${cluster.name} runs a release that knows no maintenance.` };
+      return {
+        kind: 'tooOld',
+        reason: `${old.name} of ${cluster.name} runs a release that does not support maintenance.`,
+      };
     const running = conflictOf(operations, { cluster });
     if (running) return { kind: 'held', reason: `${cluster.name} is being worked on: ${running.title}.` };
     return refuseWhileHeld(cluster).then(

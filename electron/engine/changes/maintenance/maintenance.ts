@@ -31,24 +31,24 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts,
   plan({ hostId, forMs, waitMs }, { host, members }) {
     const about = { kind: 'hostMaintenance', title: `Put ${host} into maintenance`, ...onHost(hostId) } as const;
     if (members.length === 0)
-      return { ...about, steps: [], outcome: () => `${host} has no node, so it may go down at any time.` };
+      return { ...about, steps: [], outcome: () => `${host} has no node, so it can be taken down at any time.` };
     const row = { hostId, host, step: 'Enter maintenance' };
     const enter: Step<Work<MaintenanceParts, null>> = {
       title: row.step,
       risk: 'changesHost',
-      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over where its node leads`,
+      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and transfer leadership away from its nodes`,
       rows: [row],
       async run({ parts, run }) {
         await run.step(row, async (report) => {
           const waiting = { waitMs, report, signal: run.signal };
           const isNew = await new MaintenanceLocks(parts, members).take({ forMs, allowsDegraded: true }, waiting);
-          const detail = isNew ? null : 'it was in maintenance already, and a later deadline stays';
+          const detail = isNew ? null : 'the host was already in maintenance; the later deadline applies';
           return { state: 'succeeded', detail };
         });
         run.recommend([{ kind: 'endMaintenance', host }]);
       },
     };
-    const outcome = `${host} is in maintenance for ${formatDuration(forMs)}. It leads no cluster and may go down.`;
+    const outcome = `${host} is in maintenance for ${formatDuration(forMs)}. None of its nodes is a leader, and it can be taken down.`;
     return { ...about, steps: [enter], outcome: () => outcome };
   },
 };
@@ -79,7 +79,7 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Fact
       title: `End the maintenance of ${host}`,
       ...onHost(hostId),
       steps: [end],
-      outcome: () => (wasHeld ? `The maintenance of ${host} has ended.` : `${host} is not in maintenance.`),
+      outcome: () => (wasHeld ? `${host} is no longer in maintenance.` : `${host} is not in maintenance.`),
     };
   },
 };

@@ -64,15 +64,15 @@ export class SshRebootHost implements RebootHost {
       if (members.some((other) => other.clusterId === clusterId && other.nodeId !== nodeId))
         throw new FailureError({
           kind: 'refused',
-          message: `Several nodes of ${cluster} are on the machine of ${this.name}, and would go down together.`,
+          message: `Several nodes of ${cluster} are on the same machine as ${this.name}, and would go down together.`,
           nextStep: 'Move all but one of them to other machines.',
           remedies: [{ kind: 'moveNode', cluster, node }],
         });
       if (status.members.find((one) => one.nodeId === nodeId)?.service?.state === 'stopped')
         throw new FailureError({
           kind: 'nodeNotRunning',
-          message: `${node} of ${cluster} is stopped, so it could not be seen to work after a reboot of ${this.name}.`,
-          nextStep: 'Start it first.',
+          message: `${node} of ${cluster} is stopped, so Synod could not verify that it works after a reboot of ${this.name}.`,
+          nextStep: 'Start the node first.',
           remedies: [{ kind: 'startNode', cluster, node }],
         });
     }
@@ -90,10 +90,10 @@ export class SshRebootHost implements RebootHost {
       const [what, nextStep] =
         failure.exitCode === null
           ? [
-              `The end of the command on ${this.name} was not seen. ${failure.message}`,
-              'Check whether it still runs there.',
+              `It is unknown whether the command on ${this.name} finished. ${failure.message}`,
+              'Check whether it is still running there.',
             ]
-          : [`The command ended with ${failure.exitCode} on ${this.name}.`, 'Mend the cause.'];
+          : [`The command exited with code ${failure.exitCode} on ${this.name}.`, 'Fix the cause.'];
       const message = `${what} The host was not rebooted, and stays in maintenance.`;
       throw new FailureError({
         ...failure,

@@ -64,7 +64,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
     const rank = (host: HostFacts) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
     const left = hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
     const progress = { ...before };
-    const earlier = done.length === 0 ? '' : ` An earlier run had done ${namesOf(done)}.`;
+    const earlier = done.length === 0 ? '' : ` An earlier run had already rebooted ${namesOf(done)}.`;
     return {
       kind: 'hostReboot',
       title: `Reboot ${hosts.length > 5 ? `${hosts.length} hosts` : namesOf(hosts)}`,
@@ -76,7 +76,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
         ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),
         ...left.flatMap((host, at) => rebootOf(host, order, progress).map((step) => continued(step, left.slice(at)))),
       ],
-      outcome: () => `Rebooted ${namesOf(hosts)}. All nodes there have caught up.${earlier}`,
+      outcome: () => `Rebooted ${namesOf(hosts)}. All affected nodes have caught up.${earlier}`,
     };
   },
 };
@@ -142,14 +142,14 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
   return [
     ...(begun === undefined ? preparation : []),
     step('Reboot', async (on) => {
-      if (bootIdOf(on, await awaitHost(on, null)) !== bootId) return 'it has booted since the earlier run';
+      if (bootIdOf(on, await awaitHost(on, null)) !== bootId) return 'the host has booted since the earlier run';
       // A node may have been stopped since the earlier run.
       if (begun !== undefined) await on.host.check();
       // The cluster may have lost a node while the command ran.
       await takeLock(on);
       await on.host.reboot(bootId);
       await awaitHost(on, bootId);
-      return 'it has booted';
+      return 'the host has booted';
     }),
     step('Catch up', async (on) => {
       await on.host.startNodes();
@@ -172,11 +172,11 @@ function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
 /** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
 function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: Identity): string {
   const own = parts.ownIdentity();
-  const nextStep = 'Leave it out. To reboot it by hand, put it into maintenance first.';
+  const nextStep = 'Omit this host. To reboot it manually, put it into maintenance first.';
   if (seen.bootId === null)
     throw new FailureError({
       kind: 'badFacts',
-      message: `${name} shows no boot id, so its reboot could not be seen.`,
+      message: `${name} reports no boot id, so its reboot could not be verified.`,
       nextStep,
     });
   if (isOfLab || seen.bootId === own.bootId || isSameInstallation(seen, own))
@@ -204,7 +204,7 @@ async function awaitHost({ parts, host, waitMs, report, signal }: OnHost, oldBoo
       throw new FailureError({
         kind: 'notBooted',
         message: `${host.name} has not booted within ${formatDuration(waitMs)}. ${problem}`,
-        nextStep: 'Look at the machine, and bring it up.',
+        nextStep: 'Check the machine and bring it up.',
       });
     report.progress(0, 'waiting for the host');
     await pause(signal);

@@ -43,11 +43,11 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
   if (hanging !== null)
     throw new FailureError({
       kind: 'diskHangs',
-      message: `The disk of ${folders[hanging]} hangs: a write did not end within ${DISK_ANSWERS_WITHIN_SECONDS} s. Nothing was changed.`,
+      message: `The disk that holds ${folders[hanging]} hangs: a write did not complete within ${DISK_ANSWERS_WITHIN_SECONDS} s. Nothing was changed.`,
       nextStep:
         hanging === 'old'
-          ? `While it hangs, ${leaving.name} can be neither stopped nor deleted. Replace it with a node on another host. Or repair or detach the disk (see \`dmesg\`), then run this again.`
-          : 'Choose a folder on another disk, or repair this one (see `dmesg`), then run this again.',
+          ? `While the disk hangs, ${leaving.name} can be neither stopped nor deleted. Replace it with a node on another host. Or repair or detach the disk (see \`dmesg\`), then run this again.`
+          : 'Choose a directory on another disk, or repair this disk (see `dmesg`), then run this again.',
     });
   const ports = mayListen(work, leaving) ? portsOf(leaving, cluster) : [];
   const { obstacle } = await lookAtHost(
@@ -59,8 +59,9 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
   if (!isNewWritable)
     throw new FailureError({
       kind: 'noRights',
-      message: `A file cannot be written on the disk of ${folders.new}. Nothing was changed.`,
-      nextStep: 'Check the rights (`ls -ld`) and the disk (`dmesg`), or choose another folder, then run this again.',
+      message: `A file cannot be written to the disk that holds ${folders.new}. Nothing was changed.`,
+      nextStep:
+        'Check the permissions (`ls -ld`) and the disk (`dmesg`), or choose another directory, then run this again.',
     });
 }
 

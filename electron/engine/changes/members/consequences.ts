@@ -140,7 +140,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
     ];
   if (later.some(({ voters }) => voters === 0))
     return [
-      `${member?.name} is the last voter, and its data would go with it: ${change.kind === 'replace' ? 'replace it with a node on another host' : 'add a node on another host first'}.`,
+      `${member?.name} is the last voter, and its data would be deleted with it: ${change.kind === 'replace' ? 'replace it with a node on another host' : 'add a node on another host first'}.`,
     ];
   const short = later.find(({ tolerates }) => tolerates < 0);
   if (short === undefined) return [];
@@ -157,7 +157,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
       : '';
   return [
     {
-      text: `It would leave ${short.working} of ${short.voters} voters working, and ${short.size} are needed${who}. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
+      text: `This change would leave ${short.working} of ${short.voters} voters working, but ${short.size} are needed${who}. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
       ...remediesOf(nextStepsOf(status)),
     },
   ];
@@ -167,16 +167,16 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
 function moveRefusals({ status, member, hosts }: Situation, to: string | null): Advice[] {
   if (member === null || hosts.present === null) return [];
   const { moving, dataFolder, name } = member;
-  const say = (folder: string | null) => folder ?? 'its default folder';
+  const say = (folder: string | null) => folder ?? 'its default directory';
   if (member.isLeaving) return [`${name} was removed from the cluster.`];
   if (moving !== null && moving.to !== to)
-    return [`The data of ${name} are half moved to ${say(moving.to)}: end that first, with that folder.`];
+    return [`The data of ${name} is partly moved to ${say(moving.to)}. Finish the move to that directory first.`];
   if (moving !== null) return [];
-  if (dataFolder === to) return [`The data of ${name} are in ${say(dataFolder)} already.`];
+  if (dataFolder === to) return [`The data of ${name} is already in ${say(dataFolder)}.`];
   const service = status.members.find((one) => one.nodeId === member.nodeId)?.service;
   const names = { cluster: status.cluster.name, node: name, host: hosts.present };
   return service?.exitReason === 'dataRefused'
-    ? [joined([`${name} refuses its data, and would refuse a copy of them.`, wayOut(names)])]
+    ? [joined([`${name} refuses to use its data, and would also refuse a copy of it.`, wayOut(names)])]
     : [];
 }
 
@@ -200,7 +200,7 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
     warnings.push(
       `Writes stop while ${member?.name} is down: ${during.working} of ${during.voters} voters would work.`,
     );
-  else if (during && during.tolerates === 0) warnings.push('On the way no failure is tolerated.');
+  else if (during && during.tolerates === 0) warnings.push('During the change, no failure is tolerated.');
   if (after && now && after.tolerates < now.tolerates)
     warnings.push(
       `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
@@ -220,7 +220,9 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
     change.kind !== 'move' &&
     hosts.coming !== hosts.present
   )
-    warnings.push(`Clients use ${member.name}. Those that know only ${clientEndpointOf(member)} lose the cluster.`);
+    warnings.push(
+      `Clients use ${member.name}. Clients whose only endpoint is ${clientEndpointOf(member)} will lose access to the cluster.`,
+    );
   warnings.push(...optionsOf(input), ...hangingDisks(status), ...(input.doubts ?? []));
   const unheard = unheardOf(status, member);
   if (unheard !== null) warnings.push(unheard);
@@ -240,7 +242,7 @@ function lateOptions(input: Situation): string[] {
   if (node === null || !('hostId' in change)) return [];
   if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !hasOtherPorts(node, change)) return [];
   return [
-    `${node.name} has joined already, with the ports ${node.peerPort} and ${node.clientPort} and its data in ${sayFolder(node.dataFolder)}. Continue with those. Afterwards, move the node for another folder, or replace it for other ports.`,
+    `${node.name} has already joined, with ports ${node.peerPort} and ${node.clientPort} and its data in ${sayFolder(node.dataFolder)}. Continue with these settings. Afterwards, you can move the node to change its directory, or replace it to change its ports.`,
   ];
 }
 
@@ -248,21 +250,20 @@ function lateOptions(input: Situation): string[] {
 function optionsOf(input: Situation): Advice[] {
   const { change, member, begun } = input;
   if (!('hostId' in change) || joinedNode(input) !== null) return [];
-  const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
+  const goTo = `The new node will store its data in ${sayFolder(change.dataFolder)}`;
   if (begun !== null && begun.dataFolder !== change.dataFolder)
-    return [`${goTo}; the last attempt named ${sayFolder(begun.dataFolder)}.`];
+    return [`${goTo}; the last attempt specified ${sayFolder(begun.dataFolder)}.`];
   if (!isInPlace(change, member)) {
     const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
     if (change.dataFolder !== null || !chosen?.dataFolder) return [];
     return [
       asLoss(
-        `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Name a folder to use a data disk.`,
+        `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Specify a directory to use a data disk.`,
       ),
     ];
   }
-  if (member.dataFolder !== change.dataFolder)
-    return [`${goTo}; those of ${member.name} were in ${sayFolder(member.dataFolder)}.`];
-  return change.dataFolder === null ? [] : [`${goTo}, where those of ${member.name} were.`];
+  if (member.dataFolder !== change.dataFolder) return [`${goTo}; ${member.name} used ${sayFolder(member.dataFolder)}.`];
+  return change.dataFolder === null ? [] : [`${goTo}, which ${member.name} also used.`];
 }
 
 /** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
@@ -277,7 +278,7 @@ export function isInPlace(change: MembersChange, member: StoredMember | null): m
 }
 
 export function sayFolder(folder: string | null): string {
-  return folder ?? "the place's own folder";
+  return folder ?? 'the default data directory';
 }
 
 /** Nodes whose state is unknown, apart from this member. null: there are none. */

@@ -28,6 +28,6 @@ async function tidy({ parts, cluster, run, log }: ClusterWork, member: StoredMem
   const data = dataDirOn(folder, member.nodeId);
   const paths = [data, posix.dirname(data), posix.dirname(posix.dirname(data))];
   await parts.port
-    .run(removeEmptyFolders, paths, { login: loginFor(cluster, member), signal, log, what: `tidy ${folder}` })
+    .run(removeEmptyFolders, paths, { login: loginFor(cluster, member), signal, log, what: `clean up ${folder}` })
     .catch(() => signal.throwIfAborted());
 }

@@ -65,7 +65,7 @@ function memberOf({ store }: ClusterContext, cluster: StoredCluster, nodeId: str
   throw new FailureError({
     kind: 'notFound',
     message: `${cluster.name} has no node ${nodeId}.`,
-    nextStep: 'List its nodes again; it may be gone already.',
+    nextStep: 'List its nodes again; the node may already have been removed.',
   });
 }
 

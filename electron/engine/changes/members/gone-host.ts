@@ -39,7 +39,7 @@ export async function forgetNodesOn(
     throw new FailureError({
       kind: 'notConfirmed',
       host: host.name,
-      message: `Files would stay on ${host.name} for good, and its name was not typed to confirm that.`,
+      message: `Files would stay on ${host.name} permanently, and its name was not typed to confirm that.`,
       nextStep: `Type ${host.name} to confirm.`,
     });
   await refuseWhereItAnswers(parts, host, members);
@@ -64,14 +64,14 @@ async function refuseWhereItAnswers(
   );
   if (!hasAnswered) return;
   const ways = members.map((member) => wayToClean(store, member));
-  const remove = advice('It has no files of Synod. Remove it from the fleet in the usual way.', {
+  const remove = advice('The host has no Synod files. Remove it from the fleet in the usual way.', {
     kind: 'removeHost',
     host: name,
   });
   throw new FailureError({
     kind: 'hostAnswers',
     host: name,
-    message: `${name} answers, so it is not gone and can be cleaned. Nothing was changed.`,
+    message: `${name} responds, so it is not gone and can be cleaned up. Nothing was changed.`,
     ...asNextStep(ways.length === 0 ? remove : joined(ways)),
   });
 }

@@ -67,7 +67,7 @@ export function joining(facts: MembersFacts): Joining {
     takeIn: {
       title: TAKE_IN.step,
       risk: 'changesHost',
-      says: 'take it into the configuration as a learner, which does not vote',
+      says: 'add the new node to the configuration as a learner, which does not vote',
       isDone: isTakenIn,
       rows: [TAKE_IN],
       run: (work) => takeIn(work, node()),
@@ -88,10 +88,10 @@ export function joining(facts: MembersFacts): Joining {
     promote: {
       title: PROMOTE.step,
       risk: 'changesHost',
-      says: 'make it a voter',
+      says: 'promote the new node to a voter',
       isDone: votes,
       rows: [PROMOTE],
-      done: () => `${node().name} votes.`,
+      done: () => `${node().name} is a voter.`,
       run: (work) => promote(work, node()),
     },
   };
@@ -113,15 +113,15 @@ function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
   return reconfigure(work, TAKE_IN, {
     isDone: (now) => memberIn(now, nodeId) !== undefined,
     change: { kind: 'addLearner', member: joining },
-    failed: `${name} could not be taken in`,
+    failed: `${name} could not be added as a learner`,
     onDone(now) {
       const memberSlot = memberIn(now, nodeId)?.memberSlot ?? wanted;
       if (memberSlot === wanted) return;
       putMember(work, { ...member, memberSlot });
       throw new FailureError({
         kind: 'changedMeanwhile',
-        message: `Somebody else changed the members of ${work.cluster.name} meanwhile: ${name} is member ${memberSlot}, not ${wanted}.`,
-        nextStep: 'Find out who did: another console, or somebody with an etcd client.',
+        message: `Someone else changed the members of ${work.cluster.name} in the meantime: ${name} is member ${memberSlot}, not ${wanted}.`,
+        nextStep: 'Find out who made the change: another console, or someone with an etcd client.',
       });
     },
   });
@@ -131,6 +131,6 @@ function promote(work: ClusterWork, { memberSlot, nodeId, name }: StoredMember):
   return reconfigure(work, PROMOTE, {
     isDone: (now) => memberIn(now, nodeId)?.role === 'voter',
     change: { kind: 'promote', memberSlot },
-    failed: `${name} could not be made a voter`,
+    failed: `${name} could not be promoted to a voter`,
   });
 }

@@ -51,10 +51,10 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
   return {
     cleaning,
     handOver: {
-      title: 'Hand leadership over',
+      title: 'Transfer leadership',
       risk: 'stopsVoter',
       checkConsent: (work) => checkConsent(work, member),
-      says: `hand leadership over if ${member.name} leads`,
+      says: `transfer leadership if ${member.name} is the leader`,
       isDone: isOut,
       run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
     },
@@ -62,16 +62,16 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
       title: REMOVE.step,
       risk: 'stopsVoter',
       checkConsent: (work) => checkConsent(work, member),
-      says: `take ${member.name} out of the configuration`,
+      says: `remove ${member.name} from the configuration`,
       isDone: isOut,
       rows: [REMOVE],
-      done: `${member.name} is out of ${cluster.name}.`,
+      done: `${member.name} was removed from ${cluster.name}.`,
       run: (work) => remove(work, member),
     },
     clean: {
       title: 'Delete the old node',
       risk: 'touchesData',
-      says: `${host.name}: stop ${member.name} and delete it with its data, if the host is within reach`,
+      says: `${host.name}: stop ${member.name} and delete it with its data, if the host is reachable`,
       rows: rowsOn([host], ...hostStepsOf('gone', cluster.place)),
       async run(work) {
         try {
@@ -131,7 +131,7 @@ async function refuseNewRival({ parts, cluster, run }: ClusterWork, member: Stor
   const outdated = { cluster, member, generation: generationOf(cluster) };
   // The deletion reports a host that cannot be asked.
   if ((await standDown(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
-  const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have taken writes since.`;
+  const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have accepted writes since then.`;
   throw consentOutdated(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
 }
 
@@ -160,7 +160,7 @@ export async function handOver({ parts, run, cluster }: ClusterWork, member: Sto
 function noHeir({ name }: StoredMember): FailureError {
   return new FailureError({
     kind: 'noHeir',
-    message: `${name} leads, and no other node can take over now.`,
+    message: `${name} is the leader, and no other node can take over now.`,
     nextStep: 'Bring back another node, then run this again.',
   });
 }
@@ -172,7 +172,7 @@ export async function clean(work: ClusterWork, member: StoredMember): Promise<vo
 }
 
 export function removeAgain(cluster: StoredCluster, member: StoredMember): Advice {
-  return advice('Then remove the node again, which cleans the host.', {
+  return advice('Then remove the node again to clean up the host.', {
     kind: 'removeNode',
     cluster: cluster.name,
     node: member.name,
@@ -199,7 +199,7 @@ async function takeOff(work: ClusterWork, member: StoredMember): Promise<string>
       {
         ...failure,
         kind: 'notCleaned',
-        message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${asSentence(failure.message)}`,
+        message: `${member.name} was removed from ${cluster.name}, but ${name} was not cleaned up: ${asSentence(failure.message)}`,
         ...asNextStep(joined([nextStepOf(failure), removeAgain(cluster, member)]), ...otherwise),
       },
       { cause: error },

@@ -35,7 +35,9 @@ export function sayLeftovers(leftovers: readonly StoredMember[]): Record<'putBac
     remove: leftovers
       .filter((one) => !isUndone(one))
       .map(({ name, isAbandoned }) =>
-        isAbandoned ? `remove the abandoned ${name} with its data` : `delete the old copy of the moved ${name}`,
+        isAbandoned
+          ? `remove the abandoned node ${name} with its data`
+          : `delete the old data of the moved node ${name}`,
       ),
   };
 }
@@ -55,10 +57,10 @@ export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { cluste
 function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps'][number] {
   const step = { phase: 'Unfinished change', kind: 'node', target: name, diff: null };
   if (isAbandoned || moving === null)
-    return { ...step, change: 'remove', why: 'it was abandoned: it leaves the cluster, and its data are deleted' };
+    return { ...step, change: 'remove', why: 'it was abandoned: it leaves the cluster, and its data is deleted' };
   const [kept, dropped] = moving.isCopied ? [moving.to, moving.from] : [moving.from, moving.to];
   const unless = moving.isCopied ? '' : ', unless the node already uses it';
-  const why = `its move did not finish: the data stay in ${sayFolder(kept)}, the copy in ${sayFolder(dropped)} is deleted${unless}`;
+  const why = `its move did not finish: the data stays in ${sayFolder(kept)}, and the copy in ${sayFolder(dropped)} is deleted${unless}`;
   return { ...step, change: 'update', why };
 }
 

@@ -60,7 +60,7 @@ const changingSteps = (...given: Parameters<typeof planOf>) =>
 
 describe('the steps', () => {
   const learn = ['Install the new node', 'Take in as a learner', 'Start the new node'];
-  const leave = ['Hand leadership over', 'Remove from the cluster'];
+  const leave = ['Transfer leadership', 'Remove from the cluster'];
   const [store, promote, clean] = ['Store the new node', 'Make it a voter', 'Delete the old node'];
 
   it.each([
@@ -81,7 +81,7 @@ describe('the steps', () => {
     ['Check for the new node', store, replace(1, 1)],
     ['Check that the cluster serves', clean, remove(1)],
     ['Check that the cluster serves', clean, replace(1, 9)],
-    ['Check the folders', 'Store the move', move('/srv')],
+    ['Check the directories', 'Store the move', move('/srv')],
     ['Store the move', 'Stop the node', move('/srv')],
     ['Stop the node', 'Copy the data', move('/srv')],
     ['Store that the copy is complete', 'Start the node on the copy', move('/srv')],
@@ -107,9 +107,11 @@ describe('the steps', () => {
     const firstOf = (...given: Parameters<typeof planOf>) => previewOf(...given).runs[0];
     const three = { voters: 3 };
     expect(firstOf(remove(2), three, { stored: { isLeaving: true } })).toMatch(/^check that a leader/);
-    expect(firstOf(remove(2), three, { stored: { isLeaving: true, isAbandoned: true } })).toMatch(/^hand leadership/);
+    expect(firstOf(remove(2), three, { stored: { isLeaving: true, isAbandoned: true } })).toMatch(
+      /^transfer leadership/,
+    );
     const moving = (isCopied: boolean) => ({ stored: { moving: { from: null, to: '/srv', isCopied } } });
-    expect(firstOf(move('/srv'), three, moving(true))).toContain('start it on the copy');
+    expect(firstOf(move('/srv'), three, moving(true))).toContain('start the node with the copied data');
     expect(firstOf(move('/srv'), three, moving(false))).toContain('enough space');
 
     const status = clusterStatusOf(observedExample({ voters: 4 }));
@@ -124,10 +126,10 @@ describe('the steps', () => {
 
   it('are the lines of the preview', () => {
     expect(previewOf(remove(2)).runs).toEqual([
-      'hand leadership over if node-2 leads',
-      'take node-2 out of the configuration',
+      'transfer leadership if node-2 is the leader',
+      'remove node-2 from the configuration',
       'check that a leader has a quorum, and that every working node reads a test write',
-      'host-2: stop node-2 and delete it with its data, if the host is within reach',
+      'host-2: stop node-2 and delete it with its data, if the host is reachable',
     ]);
   });
 });
@@ -170,7 +172,7 @@ describe('a change is refused', () => {
 
   it('while a move to another folder is unfinished', () => {
     const stored = { moving: { from: null, to: '/srv', isCopied: false } };
-    expect(refusalsOf(move('/mnt'), undefined, { stored })).toContain('half moved to /srv');
+    expect(refusalsOf(move('/mnt'), undefined, { stored })).toContain('partly moved to /srv');
     expect(refusalsOf(move('/srv'), undefined, { stored })).toBe('');
   });
 
@@ -178,7 +180,7 @@ describe('a change is refused', () => {
     const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
     const example = { voters: 3, leader: 2, change: { 1: refusing } };
     const stored = { moving: { from: null, to: '/srv', isCopied: true } };
-    expect(refusalsOf(move('/srv'), example)).toContain('refuses its data');
+    expect(refusalsOf(move('/srv'), example)).toContain('refuses to use its data');
     expect(refusalsOf(move('/srv'), example, { stored })).toBe('');
   });
 
@@ -225,7 +227,7 @@ describe('beside a host in maintenance', () => {
 });
 
 describe('the preview', () => {
-  const tight = 'On the way no failure is tolerated';
+  const tight = 'During the change, no failure is tolerated';
   const degraded = { voters: 3, change: { 3: down } };
 
   it.each<[MembersChange, Example, string[]]>([
@@ -263,7 +265,7 @@ describe('the preview', () => {
   it('warns if a node on the same host gets another folder', () => {
     const warnings = (dataFolder: string | null) =>
       previewOf(replace(1, 1), { voters: 5 }, { stored: { dataFolder } }).warnings;
-    expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('were in /srv')]]);
+    expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('used /srv')]]);
   });
 
   it("warns if a node on another host leaves the cluster's data disk", () => {
@@ -302,14 +304,14 @@ describe('the new node of an earlier attempt', () => {
   };
 
   it('keeps its folder once it has joined', () => {
-    expect(again(4, '/mnt').refusals).toEqual([expect.stringContaining('has joined already')]);
+    expect(again(4, '/mnt').refusals).toEqual([expect.stringContaining('has already joined')]);
     for (const folder of ['/srv', null]) expect(again(4, folder).refusals).toEqual([]);
   });
 
   it('may get another folder before that', () => {
     expect(again(9, '/mnt')).toMatchObject({
       refusals: [],
-      warnings: [expect.stringContaining('last attempt named /srv')],
+      warnings: [expect.stringContaining('last attempt specified /srv')],
     });
     expect(again(9, '/srv').warnings).toEqual([]);
   });

@@ -26,7 +26,7 @@ import {
 import { clusterNow, putMember } from './work.ts';
 
 export const MOVE_STEPS = {
-  room: 'Room for the data',
+  room: 'Check free space',
   copy: 'Copy the data',
   forget: 'Delete the old copy',
   undo: 'Put the data back',
@@ -53,7 +53,7 @@ export async function checkMove(work: ClusterWork, stored: StoredMember, to: str
   const move = { member, moving, place, folders: foldersOf(place, member, moving) };
   if (!moving.isCopied) {
     await refuseClosed(work, member, moving.to);
-    await script(work, move, { step: MOVE_STEPS.room, action: null, what: `look for room for ${move.folders.new}` });
+    await script(work, move, { step: MOVE_STEPS.room, action: null, what: `check free space for ${move.folders.new}` });
   }
   await takeCapture(parts, {
     hostId: member.hostId,
@@ -115,7 +115,7 @@ export function undoMove(work: ClusterWork, member: StoredMember): Promise<void>
   return endMove(work, member, (folders) => ({
     step: MOVE_STEPS.undo,
     action: { kind: 'undo', isChosen: member.moving?.to !== null },
-    what: `put ${folders.old} back`,
+    what: `restore ${folders.old}`,
   }));
 }
 
@@ -185,8 +185,8 @@ function failureOfScript(error: unknown, { host, what }: { host: string; what: s
       exitCode,
       stderr,
       command: `sh -s (${what})`,
-      message: `${host}: ${said || 'it did not say why'}.`,
-      nextStep: 'Fix that on the host, then run this again. It continues where it stopped.',
+      message: `${host}: ${said || 'no reason was reported'}.`,
+      nextStep: 'Fix the problem on the host, then run this again. It continues where it stopped.',
     },
     { cause: error },
   );

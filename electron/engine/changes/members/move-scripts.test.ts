@@ -38,7 +38,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
 
   it('copies, compares, and leaves nothing to start on in the old place', () => {
     expect(run(roomScript(folders()))).toMatch(/MiB free/);
-    expect(run(copyScript(folders()))).toMatch(/1 files, equal/);
+    expect(run(copyScript(folders()))).toMatch(/1 files, verified/);
     expect(segment(folders().new)).toBe('votes');
     expect(existsSync(folders().old)).toBe(false);
     run(deleteScript(folders(), { isChosen: false }));

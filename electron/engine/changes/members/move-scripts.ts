@@ -100,7 +100,7 @@ if [ -d "$old.moved" ] && [ -e "$old/superblock" ]; then
   echo "$old.moved is an outdated copy from an earlier move; delete it" >&2; exit ${THERE_IS_SOMETHING}
 fi
 case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${THERE_IS_SOMETHING} ;; esac
-[ -d "$truth" ] && [ ! -L "$truth" ] || { echo "there is no folder $old" >&2; exit 1; }
+[ -d "$truth" ] && [ ! -L "$truth" ] || { echo "there is no directory $old" >&2; exit 1; }
 `;
 }
 
@@ -148,7 +148,7 @@ ${FLUSH}
 ${makeParents(folders)}
 ${inFolders(folders, ['old', 'new'], copyLines(folders))}
 flush_parents "$new"
-echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
+echo "$(find "$new" -type f | wc -l) files, verified with SHA-256"
 `;
 }
 
@@ -193,7 +193,7 @@ if [ "$truth" != "$old" ]; then
 fi
 [ ! -e "$old/superblock" ] || ${inFolders(folders, ['new'], 'rm -rf -- "$new.part" "$new"')} 2>/dev/null || true
 ${isChosen ? tidyAbove('new') : ''}
-echo "the data are in $old"
+echo "the data is in $old"
 `;
 }
 
@@ -210,6 +210,6 @@ export function deleteScript(folders: MoveFolders, { isChosen }: { isChosen: boo
 old=${shellQuote(folders.old)}
 ${inFolders(folders, ['old'], remove)}
 ${isChosen ? tidyAbove('old') : ''}
-echo "$old.moved is gone"
+echo "$old.moved was deleted"
 `;
 }

@@ -46,7 +46,7 @@ export function moving(facts: MembersFacts): Sequence {
   return {
     steps: [
       {
-        title: 'Check the folders',
+        title: 'Check the directories',
         risk: 'none',
         says: `${host.name}: check that there is enough space`,
         isDone: wasCopied,
@@ -56,7 +56,7 @@ export function moving(facts: MembersFacts): Sequence {
       {
         title: 'Store the move',
         risk: 'changesHost',
-        done: `No data of ${name} were lost. The cluster runs without it until it has caught up.`,
+        done: `${name} lost no data. The cluster runs without it until it has caught up.`,
         async run(work) {
           putMember(work, { ...move().member, moving: move().moving });
           isStored = true;
@@ -66,7 +66,7 @@ export function moving(facts: MembersFacts): Sequence {
       {
         title: 'Prepare the stop',
         risk: 'changesHost',
-        says: `hand leadership over if ${name} leads`,
+        says: `transfer leadership if ${name} is the leader`,
         isDone: wasCopied,
         applies: isNotCopied,
         run: (work) => prepareStop(work, member),
@@ -85,7 +85,7 @@ export function moving(facts: MembersFacts): Sequence {
       {
         title: MOVE_STEPS.copy,
         risk: 'touchesData',
-        says: `${host.name}: stop ${name}, copy its data and compare the copy by SHA-256`,
+        says: `${host.name}: stop ${name}, copy its data and verify the copy with SHA-256`,
         isDone: wasCopied,
         rows: rowsOn([host], MOVE_STEPS.copy),
         applies: isNotCopied,
@@ -103,7 +103,7 @@ export function moving(facts: MembersFacts): Sequence {
       {
         title: 'Start the node on the copy',
         risk: 'changesHost',
-        says: `${host.name}: start it on the copy, and wait until it has caught up`,
+        says: `${host.name}: start the node with the copied data, and wait until it has caught up`,
         rows: rowsOn([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
         run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
       },
@@ -121,10 +121,11 @@ export function moving(facts: MembersFacts): Sequence {
       // Copying again would not help.
       const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
       if (!isTouched || refusesData || !work.parts.store.getMember(nodeId)?.moving) return error;
-      const again = 'To continue where it stopped, move the node again with the same folder.';
+      const again = 'To continue the move, move the node to the same directory again.';
       return midway(error, done, advice(again, remedyFor(facts)));
     },
-    outcome: () => `${name} on ${host.name} has caught up on ${move().folders.new}; the old copy is deleted.`,
+    outcome: () =>
+      `${name} on ${host.name} has caught up and now uses ${move().folders.new}; the old copy was deleted.`,
   };
 }
 
@@ -153,7 +154,7 @@ async function stop({ parts, cluster, run, log }: ClusterWork, member: StoredMem
     throw new FailureError({
       kind: 'nodeRuns',
       host: host.name,
-      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : sayService(service)}. Its data were not touched.`,
+      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : sayService(service)}. Its data was not touched.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: name })),
     });
   });
@@ -177,7 +178,7 @@ async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }:
     const isPointless = (now: ClusterStatus) =>
       (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);
     const wanted = { clusterId, nodeId, head, signal: run.signal, report, isPointless };
-    const result = await requireCatchUp(nodes, wanted, 'runs on the new folder');
+    const result = await requireCatchUp(nodes, wanted, 'is running with the new data directory');
     if (lacksQuorum) throw withoutQuorum(nodes.status(clusterId), member);
     return result;
   });
@@ -187,7 +188,7 @@ async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }:
 function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureError {
   return new FailureError({
     kind: 'notLevel',
-    message: `${name} runs on the new folder. The old copy is kept, because ${status.cluster.name} has no quorum.`,
+    message: `${name} is running with the new data directory. The old copy is kept, because ${status.cluster.name} has no quorum.`,
     ...asNextStep(joined(['Bring the quorum back first.', ...nextStepsOf(status)])),
   });
 }

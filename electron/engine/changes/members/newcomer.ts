@@ -72,7 +72,7 @@ export async function newcomerOf({ parts, cluster, run }: ClusterWork, change: C
 export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;
-  const text = `${node} was to join ${name}, and has not. Continue that change or remove ${node}, then run this again.`;
+  const text = `${node} has not finished joining ${name}. Continue that change or remove ${node}, then run this again.`;
   throw unfinishedChange(advice(text, { kind: 'removeNode', cluster: name, node }));
 }
 
@@ -104,19 +104,19 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
   if (present?.isLeaving)
     return [
       advice(
-        `${host.name} still carries ${present.name}, which was removed. Remove the node again first, which deletes its files.`,
+        `${host.name} still has the files of ${present.name}, which was removed. Remove the node again first, which deletes its files.`,
         { kind: 'removeNode', cluster: cluster.name, node: present.name },
       ),
     ];
   if (present?.joined === null)
-    return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
+    return [`${host.name} already hosts ${present.name}: one failure would take down both nodes. Choose another host.`];
   // This continues an interrupted change.
   if (present !== null && !hasOtherPorts(present, change)) return [];
   const isPlain = Object.keys(nodeAddressesOf(host)).length === 1;
   if (!isPlain && cluster.releaseVersion !== resources.nodeBundleVersion)
     return [
       advice(
-        `${host.name} has its own addresses for clients or for listening, which the release of ${cluster.name} may not know. Apply its plan first, which upgrades the nodes.`,
+        `${host.name} has separate client or listen addresses, which the release that ${cluster.name} runs may not support. Apply the cluster's plan first, which upgrades the nodes.`,
         { kind: 'applyPlan', cluster: cluster.name },
       ),
     ];
@@ -140,7 +140,7 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
     ...parts.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
   );
   const spare = storeBytesOn(planned.gathered?.facts.memoryBytes ?? Infinity);
-  const tooSmall = `Keys and history take ${formatBytes(held)}, and ${host.name} has memory for ${formatBytes(spare)}: its node would refuse every put. Name a larger host.`;
+  const tooSmall = `Keys and history use ${formatBytes(held)}, but ${host.name} has memory for only ${formatBytes(spare)}: its node would refuse every put. Choose a host with more memory.`;
   return [
     ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),
@@ -148,7 +148,7 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
     ...(await unsignableNodes(parts, cluster, [nodeAddressesOf(host)])),
     ...same.map(
       ({ view }) =>
-        `${host.name} and ${view.name} are the same machine and the same login: one failure would take both nodes.`,
+        `${host.name} and ${view.name} are the same machine and the same login: one failure would take down both nodes.`,
     ),
   ];
 }
@@ -203,8 +203,8 @@ async function hostFor(parts: ClusterContext, change: Coming): Promise<PlannedHo
 function wasRemoved({ name }: StoredCluster, member: StoredMember): FailureError {
   return new FailureError({
     kind: 'wasRemoved',
-    message: `${member.name} was a member of ${name} and was removed; what it voted for must not count again. Nothing was changed.`,
-    nextStep: 'Remove the node first, which deletes its files. Then add a new one.',
+    message: `${member.name} was a member of ${name} and was removed; its earlier votes must not count again. Nothing was changed.`,
+    nextStep: 'Remove the node first, which deletes its files. Then add a new node.',
     remedies: [{ kind: 'removeNode', cluster: name, node: member.name }],
   });
 }

@@ -96,7 +96,7 @@ async function insist(
   throw new FailureError({
     kind: reason === null ? 'noLeader' : 'reconfigureRefused',
     message: `${failed}: ${reason ?? `${name} has no leader`}.`,
-    ...asNextStep(joined([...nextStepsOr(status, 'Fix that.'), 'Then run this again to continue.'])),
+    ...asNextStep(joined([...nextStepsOr(status, 'Fix the problem.'), 'Then run this again to continue.'])),
   });
 }
 

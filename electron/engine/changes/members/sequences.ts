@@ -23,7 +23,7 @@ export function adding(facts: MembersFacts): Sequence {
   return {
     steps: [...asLearner(come), come.promote, checkServing(come.node)],
     onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
-    outcome: async (work) => `${come.node().name} on ${facts.hosts.coming} votes. ${await sayTolerance(work)}`,
+    outcome: async (work) => `${come.node().name} on ${facts.hosts.coming} is now a voter. ${await sayTolerance(work)}`,
   };
 }
 
@@ -36,7 +36,7 @@ export function removing(facts: MembersFacts): Sequence {
     onFailure: (_, error, done) =>
       failureOf(error).kind === 'notCleaned' ? error : midway(error, done, removeAgain(cluster, member)),
     outcome: async (work) =>
-      `${member.name} is out of ${cluster.name} and gone from ${host.name}.${go.cleaning().proof} ${await sayTolerance(work)}`,
+      `${member.name} was removed from ${cluster.name} and deleted from ${host.name}.${go.cleaning().proof} ${await sayTolerance(work)}`,
   };
 }
 
@@ -49,7 +49,7 @@ function replacingElsewhere(facts: MembersFacts): Sequence {
   const { member, host } = presentIn(facts);
   const come = joining(facts);
   const go = leaving(facts, { ifNotCleaned: 'report' });
-  const promote = { ...come.promote, says: 'make the new one a voter' };
+  const promote = { ...come.promote, says: 'promote the new node to a voter' };
   return {
     steps: [
       ...asLearner(come),
@@ -61,8 +61,8 @@ function replacingElsewhere(facts: MembersFacts): Sequence {
     onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
     async outcome(work) {
       const { proof, left } = go.cleaning();
-      const votes = `${come.node().name} on ${facts.hosts.coming} votes in place of ${member.name}.`;
-      return `${votes} ${await sayTolerance(work)} ${left ?? `${member.name} is gone from ${host.name}.${proof}`}`;
+      const votes = `${come.node().name} on ${facts.hosts.coming} has replaced ${member.name} as a voter.`;
+      return `${votes} ${await sayTolerance(work)} ${left ?? `${member.name} was deleted from ${host.name}.${proof}`}`;
     },
   };
 }
@@ -77,7 +77,7 @@ function replacingInPlace(facts: MembersFacts): Sequence {
   const come = joining(facts);
   const go = leaving(facts, { ifNotCleaned: 'report' });
   const oneLess = (data: string) =>
-    `${member.name} is out of ${cluster}${data}. Until ${come.node().name} votes, the cluster has one voter less.`;
+    `${member.name} was removed from ${cluster}${data}. Until ${come.node().name} is a voter, the cluster has one voter fewer.`;
   return {
     steps: [
       come.choose,
@@ -89,7 +89,7 @@ function replacingInPlace(facts: MembersFacts): Sequence {
         ...go.clean,
         says: `${host.name}: stop ${member.name} and delete it with its data`,
         isDone: come.takeIn.isDone === true || 'ifStored',
-        done: () => oneLess(go.cleaning().left === null ? ' and its data are deleted' : ''),
+        done: () => oneLess(go.cleaning().left === null ? ' and its data was deleted' : ''),
       },
       come.check,
       come.install,
@@ -102,7 +102,7 @@ function replacingInPlace(facts: MembersFacts): Sequence {
     onFailure: (_, error, done) =>
       midway(error, done, advice(`Replace ${member.name} again to continue.`, remedyFor(facts))),
     async outcome(work) {
-      const votes = `${come.node().name} votes in place of ${member.name}, on the same host ${host.name}.`;
+      const votes = `${come.node().name} has replaced ${member.name} as a voter, on the same host ${host.name}.`;
       return [votes, await sayTolerance(work), go.cleaning().left ?? []].flat().join(' ');
     },
   };

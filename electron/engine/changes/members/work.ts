@@ -84,5 +84,5 @@ export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWo
   const { voters, working, quorumSize } = await awaitReports(nodes, { ...cluster, signal: run.signal }, isWhole);
   const spare = Math.max(0, working.length - quorumSize);
   const failures = spare === 0 ? 'no failure' : counted(spare, 'failure');
-  return `${cluster.name} has ${counted(voters.length, 'voter')}, and ${working.length} of them work: ${failures} can be tolerated.`;
+  return `${cluster.name} has ${counted(voters.length, 'voter')}, ${working.length} of them working: ${failures} can be tolerated.`;
 }

@@ -31,7 +31,7 @@ function outcomeOf(kind: SshErrorKind, after: CheckItem | undefined) {
 it('reads back what became of commands whose end was not seen', async () => {
   expect(await outcomeOf('outcomeUnknown', swap('pass', 'hardly used'))).toBe('swap on alpha: hardly used.');
   await expect(outcomeOf('outcomeUnknown', swap('warn', 'used'))).rejects.toThrow(
-    'The result of the commands is unknown, and swap is still warn: used.',
+    'The result of the commands is unknown, but the result for swap is still warn: used.',
   );
 });
 

@@ -77,7 +77,7 @@ export async function runFix(
     throw new FailureError({
       kind: 'notAsWanted',
       host,
-      message: `${before}, and ${check} is still ${found.verdict}: ${found.found}.`,
+      message: `${before}, but the result for ${check} is still ${found.verdict}: ${found.found}.`,
       nextStep: found.nextStep ?? 'Inspect the host.',
     });
   });

@@ -29,7 +29,7 @@ export async function closedPathsTo(
     const answering = await Promise.all(store.listMembers(clusterId).map(linkHostsOf));
     for (const { verdict, fromHostId, found, nextStep } of await checkLinks(answering.flat(), signal))
       if (verdict === 'fail')
-        closed.push(`${hosts.get(fromHostId).name} does not reach ${address} port ${peerPort}: ${found}. ${nextStep}`);
+        closed.push(`${hosts.get(fromHostId).name} cannot reach ${address} port ${peerPort}: ${found}. ${nextStep}`);
   }
   return closed;
 }

@@ -151,7 +151,7 @@ export class Claim implements Lock {
     const { name } = this.#request.cluster;
     return new FailureError({
       kind: 'noMajority',
-      message: `${held} of the ${all} hosts of ${name} can be locked, which is not a majority: another console might work with the others. Not reached: ${unreached.join('; ')}. Nothing was changed.`,
+      message: `Only ${held} of the ${all} hosts of ${name} can be locked, which is not a majority: another console might be changing the other hosts. Not reached: ${unreached.join('; ')}. Nothing was changed.`,
       nextStep: 'Make the hosts reachable again, then run this again.',
     });
   }
@@ -180,7 +180,7 @@ export class Claim implements Lock {
   async #recordEnd(outcome: string, members: number) {
     const { pair } = await this.#parts.keysOf(this.#request.cluster.clusterId).authorityHere();
     if (pair === null)
-      return { state: 'skipped', detail: 'not written: this console does not have the key that signs it' } as const;
+      return { state: 'skipped', detail: 'not written: this console does not have the signing key' } as const;
     const written = await this.#write('succeeded', outcome);
     const isEnough = this.#request.needs === 'some' ? written > 0 : isMajority(written, members);
     if (isEnough) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
@@ -275,7 +275,7 @@ function notLocked(unreached: readonly string[]): FailureError {
   return new FailureError({
     kind: 'unreachable',
     message: `The lock could not be taken on ${unreached.join('; ')}. Nothing was changed.`,
-    nextStep: 'Run this again: it goes on with the hosts that answer then.',
+    nextStep: 'Run this again: it continues with the hosts that are reachable at that time.',
   });
 }
 

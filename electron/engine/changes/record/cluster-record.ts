@@ -140,7 +140,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   if (!signature.success) throw new RangeError('it is not signed');
   const { authority, value } = signature.data;
   const certificate = authorities.find((one) => fingerprintOf(one) === authority);
-  if (certificate === undefined) throw new RangeError(`it is signed by the CA ${authority}, not by the expected one`);
+  if (certificate === undefined) throw new RangeError(`it is signed by the CA ${authority}, not by the expected CA`);
   // Verifies the whole content, including fields that this version does not know.
   const isTrue = verify(
     'sha256',
@@ -150,7 +150,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   );
   if (!isTrue) throw new RangeError('its signature does not match its content');
   const record = clusterRecordSchema.safeParse(signed);
-  if (!record.success) throw new RangeError('it was written by a version of Synod that this one does not know');
+  if (!record.success) throw new RangeError('it was written by a version of Synod that this console does not support');
   return { record: record.data, digest: digestOf(text), authority };
 }
 

@@ -94,7 +94,7 @@ export class HostLocks {
       throw new FailureError({
         kind: 'recordFailed',
         host,
-        message: `The answer from ${host} about the operation lock cannot be parsed.`,
+        message: `The response from ${host} about the operation lock cannot be parsed.`,
         nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
       });
     if (done !== 'taken') throw lockedByOther({ host, kept }, at.cluster);
@@ -144,7 +144,7 @@ export class HostLocks {
           await ask(at, 'release the operation lock', { kind: 'release', made: [...made] }, { signal });
         } catch (error) {
           const failure = failureOf(error).message;
-          log.warn({ host: at.host.name, failure }, 'operation lock not released: it expires by itself');
+          log.warn({ host: at.host.name, failure }, 'operation lock not released: it expires automatically');
         }
       }),
     );

@@ -101,7 +101,7 @@ umask 077
 LC_ALL=C; export LC_ALL
 pending=
 trap '[ -z "$pending" ] || rm -f -- "$pending"' EXIT
-command -v flock >/dev/null 2>&1 || { echo 'there is no flock (util-linux)' >&2; exit ${NO_FLOCK}; }
+command -v flock >/dev/null 2>&1 || { echo 'flock (util-linux) is not installed' >&2; exit ${NO_FLOCK}; }
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
 flock -w 60 9 || { echo '${AT_WORK}' >&2; exit 1; }
 lock=${shellQuote(place.operationLock(clusterId))}
@@ -165,7 +165,7 @@ say() {
   printf '\\n'
 }
 folder() { # path, mode
-  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a directory"
   [ ! -d "$1" ] || return 0
   mkdir -m "$2" "$1"
   printf 'made\\t%s\\n' "$1"

@@ -113,7 +113,7 @@ describe('what hosts show to a console', () => {
     expect(refused(text.replace('"formatVersion"', '"more": 1, "formatVersion"'))).toThrow(
       'does not match its content',
     );
-    expect(refused(signRecord(record(3), other))).toThrow(/not by the expected one/);
+    expect(refused(signRecord(record(3), other))).toThrow(/not by the expected CA/);
     expect(refused(JSON.stringify(record(3)))).toThrow('it is not signed');
     expect(refused('{')).toThrow('it is not a record');
   });
@@ -158,8 +158,7 @@ describe('what hosts show to a console', () => {
     expect(lockedByOther({ host: 'db1', kept }, cluster).failure).toMatchObject({
       kind: 'lockedByOther',
       host: 'db1',
-      message:
-        'orders is being worked on by ops@laptop (console k-1): "Apply to orders", o-1, since 1970-01-01T00:00:00.000Z by its own clock. Its lock on db1 expires in 42 s unless it is renewed. Nothing was changed.',
+      message: `orders is being worked on by ops@laptop (console k-1): "Apply to orders", o-1, since 1970-01-01T00:00:00.000Z according to that console's clock. The lock on db1 expires in 42 s unless it is renewed. Nothing was changed.`,
       nextStep: expect.stringContaining('within 42 s'),
     });
   });

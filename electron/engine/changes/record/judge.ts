@@ -66,7 +66,7 @@ export function wayToNewAuthority(host: string, text: string, authorities: reado
   const authority = claimedAuthority(text);
   if (authority === null || isOfKnownAuthority(text, authorities)) return null;
   return advice(
-    `If another console replaced the cluster's CA and shows ${authority} as the new one, take the cluster over with that fingerprint.`,
+    `If another console replaced the cluster's CA and shows ${authority} as the new CA, adopt the cluster with that fingerprint.`,
     { kind: 'adoptCluster', host, authority },
   );
 }
@@ -103,8 +103,8 @@ function behind(host: string, { record }: SignedRecord, { cluster, known }: Judg
   return new FailureError({
     kind: 'behind',
     host,
-    message: `Another console changed ${cluster.name} since: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
-    nextStep: 'Take over the current record from the hosts. Then run this again.',
+    message: `Another console changed ${cluster.name} in the meantime: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
+    nextStep: 'Adopt the cluster again to get the current record from its hosts. Then run this again.',
     remedies: [{ kind: 'adoptCluster', host }],
   });
 }
@@ -117,31 +117,31 @@ export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster'
     return new FailureError({
       kind: 'foreignFiles',
       host,
-      message: `${path} on ${host} is reserved for the operation lock of ${cluster.name}, but is something else. Nothing was changed.`,
-      nextStep: 'See what it is, remove it if nobody needs it, then run this again.',
+      message: `${path} on ${host} is reserved for the operation lock of ${cluster.name}, but is not a valid lock file. Nothing was changed.`,
+      nextStep: 'Inspect it, remove it if it is not needed, then run this again.',
     });
   const by = owner === null ? 'an unknown console' : `${owner.who} (console ${owner.consoleId})`;
   const what = owner === null ? '' : `: "${owner.title}", ${owner.operationId}, since ${sayTime(owner.sinceUnixMs)}`;
   return new FailureError({
     kind: 'lockedByOther',
     host,
-    message: `${cluster.name} is being worked on by ${by}${what}. Its lock on ${host} expires in ${leftSeconds} s unless it is renewed. Nothing was changed.`,
-    nextStep: `Wait until that has ended, then run this again; the lock of a console that is gone ends by itself within ${leftSeconds} s.`,
+    message: `${cluster.name} is being worked on by ${by}${what}. The lock on ${host} expires in ${leftSeconds} s unless it is renewed. Nothing was changed.`,
+    nextStep: `Wait for that operation to finish, then run this again. If the other console is no longer running, its lock expires within ${leftSeconds} s.`,
   });
 }
 
 /** The failure if the lock was lost while the operation was running. */
 export function lockLost({ host, kept }: SeenOn, cluster: Pick<StoredCluster, 'name'>): FailureError {
   const by = kept.owner === null ? '' : ` by ${kept.owner.who}: "${kept.owner.title}"`;
-  const now = kept.lock === 'free' ? 'it is gone by now' : `it is held${by}`;
+  const now = kept.lock === 'free' ? 'the lock has since been released' : `the lock is now held${by}`;
   return new FailureError({
     kind: 'lockLost',
     host,
-    message: `The operation lock of ${cluster.name} on ${host} is not this operation's any more: ${now}. It was not renewed in time (this computer slept, or was cut off), and another one took it. What was done until then stays.`,
-    nextStep: 'See what the other console did, and run this again after it.',
+    message: `This operation lost its lock for ${cluster.name} on ${host}: ${now}. It was not renewed in time (this computer was asleep or disconnected), and another operation took it. Changes made up to that point remain in effect.`,
+    nextStep: 'Check what the other console did, and run this again when it has finished.',
   });
 }
 
 function sayTime(unixMs: number): string {
-  return `${new Date(unixMs).toISOString()} by its own clock`;
+  return `${new Date(unixMs).toISOString()} according to that console's clock`;
 }

@@ -43,12 +43,12 @@ export function checkClocks(to: Recipients, authority: string | null): ClusterSt
     const wrong: { host: string; text: string }[] = [];
     await onEachHost(work, { to, row: 'Check host' }, async ({ host }) => {
       const { hostUnixMs } = await port.gather(host.hostId, work.run.signal, { again: true });
-      if (hostUnixMs === null) return { state: 'unknown', detail: 'it does not tell its time' };
+      if (hostUnixMs === null) return { state: 'unknown', detail: 'the host did not report its time' };
       const nowUnixMs = clock();
       const seen = howHostSeesNew({ hostUnixMs, nowUnixMs, authority });
-      if (seen === null) return { state: 'succeeded', detail: 'its clock accepts new certificates' };
+      if (seen === null) return { state: 'succeeded', detail: 'new certificates are valid according to its clock' };
       const off = `${formatDuration(roughly(Math.abs(hostUnixMs - nowUnixMs)))} ${hostUnixMs < nowUnixMs ? 'behind' : 'ahead of'}`;
-      const verdict = seen === 'expired' ? 'expired, or nearly so' : 'not valid yet';
+      const verdict = seen === 'expired' ? 'expired or about to expire' : 'not valid yet';
       wrong.push({ host: host.name, text: `${off} this computer's: new certificates would be ${verdict} there` });
       return { state: 'skipped', detail: `its clock is ${off} this computer's` };
     });
@@ -57,7 +57,7 @@ export function checkClocks(to: Recipients, authority: string | null): ClusterSt
     throw new FailureError({
       kind: 'wrongClock',
       message: `${wrong.map(({ host, text }) => `The clock of ${host} is ${text}.`).join(' ')} Nothing was changed.`,
-      nextStep: `Compare \`date -u\` on ${listed(names)} and on this computer, and set the clock that is wrong. Then run this again.`,
+      nextStep: `Compare \`date -u\` on ${listed(names)} and on this computer, and correct the clock that is wrong. Then run this again.`,
       remedies: [{ kind: 'checkHosts', hosts: names }],
     });
   };
@@ -90,9 +90,9 @@ export function installCertificates(
     if (loading === 'notSeen') throw notLoaded(work, one);
     if (loading === 'down') return start(work, one, to.down);
     to.down.delete(one);
-    if (loading === 'loaded') return { state: 'succeeded', detail: `${one.member.name} uses them` };
+    if (loading === 'loaded') return { state: 'succeeded', detail: `${one.member.name} has loaded the certificates` };
     earlier.push(one);
-    return { state: 'skipped', detail: `${one.member.name} is of an earlier release, and needs a restart` };
+    return { state: 'skipped', detail: `${one.member.name} runs an earlier release and needs a restart` };
   };
   return [
     deliverFiles({
@@ -125,11 +125,12 @@ export function installCertificates(
 function notLoaded({ parts, cluster }: ClusterWork, { member, host }: NodeOnHost): FailureError {
   const { sample, service } = memberOf(parts.nodes.status(cluster.clusterId), member.nodeId);
   const alarm = sample?.activeAlarms.find(({ kind }) => kind === 'certificatesUnusable')?.text;
-  const why = sample === null ? (service?.reason ?? 'it does not answer') : (alarm ?? 'it reports others');
+  const why =
+    sample === null ? (service?.reason ?? 'it does not respond') : (alarm ?? 'it reports different certificates');
   return new FailureError({
     kind: 'notAsWanted',
     host: host.name,
-    message: `${member.name} has its files, but was not seen to load them: ${why}.`,
+    message: `${member.name} received the certificate files, but did not confirm loading them: ${why}.`,
     ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
   });
 }
@@ -144,7 +145,7 @@ async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts[
   const isSuperseded = unfinishedGeneration(cluster) !== null;
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {
     down.set(one, down.get(one) ?? 'leftStopped');
-    return { state: 'skipped', detail: `${name} does not run, and loads them when it starts` };
+    return { state: 'skipped', detail: `${name} is not running, and will load the certificates when it starts` };
   }
   try {
     down.delete(one);
@@ -153,7 +154,7 @@ async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts[
     run.signal.throwIfAborted();
     down.set(one, 'failed');
     const [why] = failureOf(error).message.split('\n', 1);
-    return { state: 'skipped', detail: `${name} has its files, but cannot start: ${why}` };
+    return { state: 'skipped', detail: `${name} received the certificate files, but cannot start: ${why}` };
   }
 }
 

@@ -42,18 +42,22 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
 it('counts a node that is down as served', async () => {
   expect(await deliver({ 1: loaded, 2: loaded, 3: down('stopped') })).toEqual({
     outcome: 'Done.',
-    details: ['node-1 uses them', 'node-2 uses them', 'node-3 loads them when it starts'],
+    details: [
+      'node-1 has loaded the settings',
+      'node-2 has loaded the settings',
+      'node-3 will load the settings when it starts',
+    ],
   });
 });
 
 it.for<[Change, string]>([
-  [{ sample: { dutiesRevision: 7 } }, 'was not seen to load them'],
-  [{ sample: false }, 'was not seen to load them'],
+  [{ sample: { dutiesRevision: 7 } }, 'did not confirm loading them'],
+  [{ sample: false }, 'did not confirm loading them'],
   [{}, 'runs an earlier release, which ignores them'],
 ])('leaves out a node that does not report them (%#)', async ([third, why]) => {
   const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: third });
-  expect(outcome).toBe("Done. It is not in effect on node-3 until the cluster's plan is applied.");
-  expect(details[2]).toBe(`node-3 has the settings, but ${why}.`);
+  expect(outcome).toBe("Done. The change is not in effect on node-3 until the cluster's plan is applied.");
+  expect(details[2]).toBe(`node-3 received the settings, but ${why}.`);
 });
 
 it('goes on with one host, but not with none, and not without the lock', async () => {
@@ -66,5 +70,5 @@ it('goes on with one host, but not with none, and not without the lock', async (
 it('leaves out a host that has come back since the lock was taken', async () => {
   const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: loaded }, { 2: failing('lockLost') }, false);
   expect(outcome).toContain('not in effect on node-2');
-  expect(details[1]).toBe('host-2 did not answer when the cluster was locked.');
+  expect(details[1]).toBe('host-2 did not respond when the cluster was locked.');
 });

@@ -73,7 +73,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
   const stored = { text: '', revision: 0 };
   const deliver = deliverFiles({
     title: 'Bring the nodes their settings',
-    says: 'bring them to the hosts that answer, whose nodes load them while they run',
+    says: 'send the settings to the reachable hosts, whose nodes load them without a restart',
     to,
     rows: { load: 'Settings' },
     filesOf: (_, member) => ({
@@ -104,7 +104,9 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
     ],
     outcome() {
       const names = listed(nodes.filter((one) => to.leftOut.has(one)).map(({ member }) => member.name));
-      return names === '' ? done : `${done} It is not in effect on ${names} until the cluster's plan is applied.`;
+      return names === ''
+        ? done
+        : `${done} The change is not in effect on ${names} until the cluster's plan is applied.`;
     },
   };
 }
@@ -131,13 +133,13 @@ async function store({ parts, cluster }: ClusterWork, edit: DutiesEdit['edit'], 
 }
 
 function judge({ cluster }: ClusterWork, { member, host }: NodeOnHost, loading: Loading): StepResult {
-  if (loading === 'down') return { state: 'succeeded', detail: `${member.name} loads them when it starts` };
-  if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} uses them` };
-  const why = loading === 'notSeen' ? 'was not seen to load them' : 'runs an earlier release, which ignores them';
+  if (loading === 'down') return { state: 'succeeded', detail: `${member.name} will load the settings when it starts` };
+  if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} has loaded the settings` };
+  const why = loading === 'notSeen' ? 'did not confirm loading them' : 'runs an earlier release, which ignores them';
   throw new FailureError({
     kind: 'notAsWanted',
     host: host.name,
-    message: `${member.name} has the settings, but ${why}.`,
+    message: `${member.name} received the settings, but ${why}.`,
     nextStep: `Apply the plan of ${cluster.name}.`,
   });
 }
@@ -145,7 +147,7 @@ function judge({ cluster }: ClusterWork, { member, host }: NodeOnHost, loading: 
 function inEffectNowhere(cluster: string, error: unknown): FailureError {
   return new FailureError({
     kind: 'hostsLeft',
-    message: `The change is stored, but in effect on no node. ${failureOf(error).message}`,
+    message: `The change is stored, but is not in effect on any node. ${failureOf(error).message}`,
     nextStep: `Apply the plan of ${cluster}.`,
     remedies: [{ kind: 'applyPlan', cluster }],
   });

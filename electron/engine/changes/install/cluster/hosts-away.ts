@@ -55,7 +55,7 @@ function wayAround({ cluster, member, host }: DesiredHost, isServed: boolean): A
   return isServed
     ? wayWithout({ cluster: cluster.name, node: member.name, host: host.name })
     : advice(
-        `If ${host.name} is gone for good and ${cluster.name} has never served, destroy the cluster and create it again without that host.`,
+        `If ${host.name} is permanently lost and ${cluster.name} has never served clients, destroy the cluster and create it again without that host.`,
         { kind: 'destroyCluster', cluster: cluster.name },
       );
 }
@@ -75,7 +75,7 @@ export function namesOf(work: readonly HostApply[]): string {
 export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: string | null = null): FailureError {
   const hosts = listed(away.map((one) => one.desired.host.name));
   const does = away.length === 1 ? 'does' : 'do';
-  const missing = away.length === 0 ? '' : ` ${hosts} ${does} not answer and ${does} not have it yet.`;
+  const missing = away.length === 0 ? '' : ` ${hosts} ${does} not respond and ${does} not have the changes yet.`;
   const before = [
     ...(away.length > 0 ? [`bring back ${hosts}`] : []),
     ...(held !== null && stopped.length > 0 ? [`start ${namesOf(stopped)}`] : []),
@@ -84,9 +84,9 @@ export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: s
     kind: 'hostsLeft',
     message:
       held === null
-        ? `${name} serves, and the hosts that answer have all changes.${missing}`
-        : `The hosts that answer have all changes, but not all nodes were restarted with them. ${held}${missing}`,
-    nextStep: `To do the rest, ${listed(before)}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
+        ? `${name} is serving, and the reachable hosts have all changes.${missing}`
+        : `The reachable hosts have all changes, but not all nodes were restarted with them. ${held}${missing}`,
+    nextStep: `To finish, ${listed(before)}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it immediately.'}`,
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
 }
@@ -95,8 +95,8 @@ export function notRestarted({ cluster: { name }, away }: Rollout): FailureError
   const hosts = listed(away.map(({ desired }) => desired.host.name));
   return new FailureError({
     kind: 'notAllRestarted',
-    message: `All nodes of ${name} were restarted but ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not answer.`,
-    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart ${namesOf(away)}.`,
+    message: `All nodes of ${name} were restarted except ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not respond.`,
+    nextStep: `Once ${hosts} ${away.length === 1 ? 'responds' : 'respond'}, restart ${namesOf(away)}.`,
     remedies: away.map(({ desired }) => ({ kind: 'restartNode', cluster: name, node: desired.member.name })),
   });
 }

@@ -33,37 +33,39 @@ function keepsLess(now?: AutoCompaction, before?: AutoCompaction): boolean {
 /** What clients or data lose with a setting that has changed. false: nothing. */
 const lossBy: Record<SettingName, (now: ClusterSettings, before: ClusterSettings) => string | false> = {
   autoCompaction: (now, before) =>
-    keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is deleted for good',
+    keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is permanently deleted',
   quotaBytes: (now, before) =>
     isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
   watchProgressMs: (now, before) =>
     isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
-    'idle watchers learn the revision later',
+    'idle watchers receive progress notifications less often',
   listenMetrics: (_, before) =>
-    before.listenMetrics !== undefined && 'health checks and scrapers may lose their address',
-  maxTxnOps: (now, before) => isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger ones are refused',
+    before.listenMetrics !== undefined && 'health checks and scrapers may no longer reach the metrics endpoint',
+  maxTxnOps: (now, before) =>
+    isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger transactions are refused',
   maxRequestBytes: (now, before) =>
     isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
     'larger values can no longer be written',
   maxConnections: (now, before) =>
-    isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) && 'a node refuses further clients',
+    isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) &&
+    'a node refuses clients beyond that limit',
   backupEveryMs: (now, before) =>
-    isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'a loss of all disks costs more writes',
+    isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'more writes are at risk if all disks are lost',
   recordChanges: ({ recordChanges }) =>
     recordChanges
-      ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If the backups have a store, the nodes send their log there too'
+      ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If a backup destination is set, the nodes also archive their log there'
       : 'later changes have no time and no author, and can be restored only from a backup',
   leaderSite: () => false,
   tlsSans: ({ tlsSans = [] }, before) =>
     (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
-    'clients that use a dropped name can no longer connect',
+    'clients that use a removed name can no longer connect',
 };
 
 export function settingLosses({ settings: now = {}, lastApplied }: Configured): Advice[] {
   return settingNames.flatMap((name) => {
     const [{ label, show }, before] = [settingTexts[name], lastApplied?.settings ?? now];
     const loss = show(now) !== show(before) && lossBy[name](now, before);
-    return loss ? asLoss(`“${label}” goes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
+    return loss ? asLoss(`“${label}” changes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
   });
 }
 
@@ -87,10 +89,10 @@ export function settingRefusals(
   return [
     beginsRecording &&
       [releaseVersion, ...samples.map(({ version }) => version)].some((version) => BEFORE_RECORDING.test(version)) &&
-      'Changes can be recorded only after all nodes are upgraded, because a failed upgrade must be able to go back. Turn “Record changes” off, apply the plan, and then turn it on.',
+      'Changes can be recorded only after all nodes are upgraded, because it must remain possible to roll back a failed upgrade. Turn “Record changes” off, apply the plan, and then turn it on.',
     held > quotaBytes &&
       advice(
-        `Keys and history take ${formatBytes(held)}, so a quota of ${formatBytes(quotaBytes)} would stop every put. Set a higher quota, or delete keys and compact the history first.`,
+        `Keys and history use ${formatBytes(held)}, so a quota of ${formatBytes(quotaBytes)} would stop every put. Set a higher quota, or delete keys and compact the history first.`,
         { kind: 'raiseQuota', cluster: name },
         { kind: 'readRunbook', runbook: 'quota-reached' },
       ),
@@ -100,7 +102,7 @@ export function settingRefusals(
     electionTimeoutMs < lastApplied.electionTimeoutMs &&
       samples.length > 0 &&
       samples.every(isTooFar) &&
-      `No node gets two answers from a quorum within ${formatDuration(electionTimeoutMs)}, so none might stay leader. Set an election timeout of six round trips or more.`,
+      `No node can complete two round trips to a quorum within ${formatDuration(electionTimeoutMs)}, so the cluster might not keep a leader. Set an election timeout of six round trips or more.`,
   ].filter((refusal) => refusal !== false);
 }
 

@@ -51,7 +51,7 @@ export function reachedOf({ all, leftOut }: Recipients): NodeOnHost[] {
 
 export function sayLeftOut({ leftOut }: Recipients): string[] {
   return [...leftOut].map(
-    ([{ member }, error]) => `${member.name} was left out: ${asSentence(failureOf(error).message)}`,
+    ([{ member }, error]) => `${member.name} was skipped: ${asSentence(failureOf(error).message)}`,
   );
 }
 
@@ -141,7 +141,7 @@ async function writeOnHost(
 }
 
 function notLocked({ name }: StoredHost): FailureError {
-  const message = `${name} did not answer when the cluster was locked.`;
+  const message = `${name} did not respond when the cluster was locked.`;
   return new FailureError({ kind: 'unreachable', host: name, message, nextStep: 'Run this again.' });
 }
 

@@ -40,7 +40,7 @@ export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
     if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
     throw new FailureError({
       kind: 'stalePlan',
-      message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+      message: `The plan ${agreed.hash} is out of date: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
       nextStep: 'Plan again, review the new plan, and apply it.',
     });
   },

@@ -89,6 +89,6 @@ export async function plannedCas(
 export function sayIssuer(issuer: Issuer, nowUnixMs: number): string {
   const { subject, root, untilUnixMs } = viewOf(issuer);
   const isSoon = untilUnixMs - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS;
-  const end = `It expires on ${dayOf(untilUnixMs)}, and nothing that it signs lasts longer${isSoon ? ': put a new one in place before then' : ''}.`;
+  const end = `The intermediate expires on ${dayOf(untilUnixMs)}, and no certificate that it signs is valid after that date${isSoon ? ': replace it before then' : ''}.`;
   return `Clients verify the nodes with the root ${root}, through the intermediate ${subject}. ${end}`;
 }

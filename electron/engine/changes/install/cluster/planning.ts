@@ -177,8 +177,8 @@ export function findPlan(parts: ClusterContext, name: string, hash: string | nul
   if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
     throw new FailureError({
       kind: 'noPlan',
-      message: `Several plans of ${name} begin with ${hash}.`,
-      nextStep: 'Nothing was changed. Give more of it.',
+      message: `Several plans of ${name} have an ID that starts with ${hash}.`,
+      nextStep: 'Nothing was changed. Specify more characters of the ID.',
     });
   return plans[0] ?? null;
 }
@@ -212,7 +212,9 @@ export function otherPlace({ hosts, store }: ClusterContext, hostId: string, pla
     const other = store.getCluster(member.clusterId);
     if (!other || other.place === place) return [];
     const { name } = hosts.get(hostId);
-    return [`${name} carries a node of ${other.name} in the ${other.place} place; use that place here, too.`];
+    return [
+      `${name} already has a node of ${other.name} in the ${other.place} installation mode; use the same mode for this cluster.`,
+    ];
   });
 }
 
@@ -306,7 +308,7 @@ async function planOnHosts(
     warnings: [
       ...judged.warnings,
       ...doubts.map(textOf),
-      ...later.map((why) => `Left for a later apply: ${textOf(why)}`),
+      ...later.map((why) => `Deferred to a later apply: ${textOf(why)}`),
     ],
     ...remediesOf([judged, ...later]),
     puts:

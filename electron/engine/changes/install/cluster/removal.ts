@@ -37,14 +37,14 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
     const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
     const cluster: StoredCluster = { ...before, lifecycle: 'destroying', beforeDestroy };
     const count = new Set(hosts.map(({ hostId }) => hostId)).size;
-    const gone = `${name} is gone from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
+    const gone = `${name} was removed from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
     const proofs: string[] = [];
     let isBegun = false;
     return {
       kind: 'clusterDestroy',
       title: `Destroy ${name}`,
       cluster,
-      confirms: { name, refusal: `Destroying ${name} deletes its data; its name was not repeated.` },
+      confirms: { name, refusal: `Destroying ${name} deletes its data, and its name was not typed to confirm that.` },
       unfinished: 'judged',
       resume: { order: { kind: 'destroyCluster', cluster: name } },
       touches: REPLACES_DATA,
@@ -87,9 +87,9 @@ function sayTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
   const programs = place === 'home' ? '~/.synod' : '/opt/synod';
   return [
     `stop ${member.name} and delete ${listed([...new Set([configDir, stateDir, ...chosen])])}`,
-    ...(place === 'system' ? ['remove the timer that reads the drives for it'] : []),
+    ...(place === 'system' ? ['remove the timer that checks drive health for the node'] : []),
     `remove the programs (runtime, release) in ${programs} that no other node there uses`,
-    'check that nothing of it is left',
+    'check that the node is completely removed',
   ].map((what) => ({ host: host.name, what }));
 }
 
@@ -169,8 +169,8 @@ export async function prove(parts: ClusterContext, { desired, looked }: HostAppl
   const since = new Date(proof.takenAtUnixMs).toISOString();
   const { name } = desired.host;
   return proof.differences.length === 0
-    ? `${name} equals what it was at ${since} (files, users, units and rules: ${proof.compared} compared).`
-    : `${name} differs from what it was at ${since} in ${proof.differences.length} of ${proof.compared}: ${proof.differences.slice(0, 5).join(', ')}.`;
+    ? `${name} matches its state at ${since} (files, users, units and rules: ${proof.compared} compared).`
+    : `${name} differs from its state at ${since} in ${proof.differences.length} of ${proof.compared} items: ${proof.differences.slice(0, 5).join(', ')}.`;
 }
 
 /** Describes what remains on a host. */
@@ -178,7 +178,7 @@ async function sayLeft(one: HostApply): Promise<string> {
   const { host, member, cluster } = one.desired;
   const left = await one.left();
   const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
-  if (left === null) return `${host.name}: ${where} as far as known; the host cannot be checked`;
+  if (left === null) return `${host.name}: presumably ${where}; the host cannot be checked`;
   return `${host.name}: ${left.length === 0 ? 'nothing' : left.slice(0, 10).join(', ')}`;
 }
 
@@ -193,10 +193,12 @@ function incomplete(
     {
       ...failure,
       kind: 'incomplete',
-      message: `${cluster.name} is not gone everywhere: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
+      message: `${cluster.name} was not completely removed: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
       ...asNextStep(
-        joined([nextStepOf(failure), 'Then destroy it again, which removes the rest.']),
-        ...(cluster.beforeDestroy ? [advice('Nothing was deleted yet, so you can also abandon it.', abandon)] : []),
+        joined([nextStepOf(failure), 'Then destroy the cluster again to remove the rest.']),
+        ...(cluster.beforeDestroy
+          ? [advice('Nothing was deleted yet, so you can also abandon the operation.', abandon)]
+          : []),
         ...away.map(wayToForget),
       ),
     },

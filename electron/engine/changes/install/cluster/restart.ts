@@ -87,7 +87,7 @@ const refusePending: RolloutStep = {
 
 function pendingChanges({ name }: StoredCluster, pending: readonly Pending[]): FailureError {
   const why = pending.every(({ needsOnlyStart }) => needsOnlyStart)
-    ? `${listed(pending.map(({ member }) => member.name))} ${pending.length === 1 ? 'does' : 'do'} not run`
+    ? `${listed(pending.map(({ member }) => member.name))} ${pending.length === 1 ? 'is' : 'are'} not running`
     : `Changes are pending on ${pending.map(({ host }) => host.name).join(', ')}: a restart would change what runs there`;
   return new FailureError({
     kind: 'pendingChanges',

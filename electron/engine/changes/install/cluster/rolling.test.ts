@@ -84,7 +84,7 @@ async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
 it.for([true, false])('rolls back without restarting a node that the quorum needs; seen: %s', async (isSeen) => {
   const { message, after } = await rollback(3, { isSeen });
   expect(after).not.toContain('restarts 2');
-  expect(message).toMatch(/previous files of .*node-2 were put back too, but take effect only with a restart/);
+  expect(message).toMatch(/previous files of .*node-2 were also restored, but take effect only with a restart/);
 });
 
 it('rolls back a node that the quorum can spare, under the maintenance lock', async () => {

@@ -147,7 +147,7 @@ function cutByFault(status: ClusterStatus, { member, host }: NodeRestart): Failu
   return new FailureError({
     kind: 'cutByFault',
     host: host.name,
-    message: `An injected fault cuts ${member.name} off from the others, so it could not be seen to work after a restart.`,
+    message: `An injected fault cuts ${member.name} off from the other nodes, so Synod could not verify that it works after a restart.`,
     ...asNextStep(healFirst(status)),
   });
 }
@@ -192,9 +192,9 @@ async function allBack(
     }
   }
   const said = [
-    back.length > 0 ? ` What ${back.join(', ')} ran on before was put back.` : '',
+    back.length > 0 ? ` The previous files of ${back.join(', ')} were restored.` : '',
     needed.length > 0
-      ? ` The previous files of ${listed(needed)} were put back too, but take effect only with a restart, which could stop writes now.`
+      ? ` The previous files of ${listed(needed)} were also restored, but take effect only with a restart, which could stop writes now.`
       : '',
     failed.length > 0 ? ` The rollback failed on ${failed.join(', ')}.` : '',
   ];

@@ -49,8 +49,9 @@ function notReady(host: string, state: AgentState | null): FailureError {
       ...why,
       kind: 'agentNotReady',
       host,
-      message: `The agent on ${host} does not answer${why ? `: ${why.message}` : '.'}`,
-      nextStep: why?.nextStep ?? 'Check that programs can be run from the home folder there, then run this again.',
+      message: `The agent on ${host} does not respond${why ? `: ${why.message}` : '.'}`,
+      nextStep:
+        why?.nextStep ?? 'Check that programs can be run from the home directory on that host, then run this again.',
     },
     { cause: state?.kind === 'lost' ? state.reason : undefined },
   );

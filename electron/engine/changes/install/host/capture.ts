@@ -79,7 +79,7 @@ export const captureHost: ReadingScript<CaptureInput, string[]> = {
   shell: ({ whole, folders }) => captureScript([...(whole === null ? [] : [ownPlaces(whole)]), ...inFolders(folders)]),
   read: (stdout) => {
     const lines = stdout.trimEnd().split('\n');
-    if (lines.pop() !== 'end') throw new RangeError('the host did not say everything');
+    if (lines.pop() !== 'end') throw new RangeError('the output from the host is incomplete');
     // A login shell may print other text first.
     return lines.filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line));
   },

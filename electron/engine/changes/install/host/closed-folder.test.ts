@@ -9,8 +9,8 @@ const said = (folder: string) => execFileSync('sh', ['-s'], { input: closedFolde
 const found = (folder: string) => closedFolderFinding(parseClosed(said(folder)), folder)?.found;
 
 it.skipIf(process.platform !== 'linux')('finds folders that the unit hides or the user may not enter', () => {
-  expect(found('/home/ops/data')).toContain('its unit hides /home');
-  expect(found('/var/tmp')).toContain('its unit hides /var/tmp');
+  expect(found('/home/ops/data')).toContain('its systemd unit hides /home');
+  expect(found('/var/tmp')).toContain('its systemd unit hides /var/tmp');
   expect(found('/homes/data')).toBeUndefined();
   expect(found('/var/lib/not/there')).toBeUndefined();
   const own = mkdtempSync(join(tmpdir(), 'synod-closed-'));

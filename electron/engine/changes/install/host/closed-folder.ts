@@ -51,13 +51,13 @@ export function closedFolderFinding(closed: Closed | null, folder: string): Find
   const { why, path } = closed;
   const [found, nextStep] =
     why === 'hidden'
-      ? [`its unit hides ${path} from it`, 'Choose a folder elsewhere, such as below /srv or /var/lib.']
+      ? [`its systemd unit hides ${path} from it`, 'Choose another directory, for example under /srv or /var/lib.']
       : [
-          `the user ${SYSTEM_USER} may not enter ${path}`,
-          `Allow that (\`chmod o+x ${shellQuote(path)}\`), or choose another folder.`,
+          `the user ${SYSTEM_USER} has no permission to access ${path}`,
+          `Grant access (\`chmod o+x ${shellQuote(path)}\`), or choose another directory.`,
         ];
   return refusing(
     'noRights',
-    fail('data folder', `A node in the system place cannot use ${folder}: ${found}`, nextStep),
+    fail('data folder', `A node in the system installation mode cannot use ${folder}: ${found}`, nextStep),
   );
 }

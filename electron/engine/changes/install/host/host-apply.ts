@@ -139,7 +139,7 @@ export class HostApply {
     await this.#step('Upload', async (report) => {
       const steps = this.looked.steps.filter(({ resource }) => ['user', 'folder', 'shipped'].includes(resource.kind));
       await this.#carryOut(steps, report);
-      return { state: steps.length > 0 ? 'succeeded' : 'unchanged', detail: 'the programs and data are there' };
+      return { state: steps.length > 0 ? 'succeeded' : 'unchanged', detail: 'the programs and data are present' };
     });
   }
 
@@ -275,10 +275,10 @@ export class HostApply {
   async start(): Promise<void> {
     await this.#startingStep('Start node', async () => {
       const { cluster, member, host, staysStopped } = this.#desired;
-      if (staysStopped) return { state: 'skipped', detail: `${member.name} was stopped, and stays so` };
+      if (staysStopped) return { state: 'skipped', detail: `${member.name} was already stopped and stays stopped` };
       const step = this.looked.steps.find((one) => one.resource.kind === 'service');
       this.#parts.agents.attach(agentTarget(host, cluster));
-      if (!step) return { state: 'unchanged', detail: `${member.name} runs` };
+      if (!step) return { state: 'unchanged', detail: `${member.name} is running` };
       await agentReady(this.#parts.agents, host, this.#run.signal);
       const result = await this.ask(step.change === 'restart' ? 'restart' : 'start');
       this.#changed++;
@@ -296,7 +296,7 @@ export class HostApply {
     if (service?.state === 'running') return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
     throw this.#failure({
       kind: 'nodeNotRunning',
-      message: `${member.name} does not run: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
+      message: `${member.name} is not running: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }, ', then run this again')),
     });
   }
@@ -310,7 +310,7 @@ export class HostApply {
     if (undo.length === 0) return null;
     await this.#step('Roll back', async () => {
       await this.#script(undo);
-      return { state: 'succeeded', detail: `${undo.map(targetOfStep).join(', ')} as before` };
+      return { state: 'succeeded', detail: `${undo.map(targetOfStep).join(', ')} restored` };
     });
     return () => this.restart();
   }
@@ -332,11 +332,11 @@ export class HostApply {
   async verify(): Promise<void> {
     await this.#step('Verify', async () => {
       if (this.#changed === 0 && this.looked.steps.length === 0)
-        return { state: 'unchanged', detail: 'all is as it should be' };
+        return { state: 'unchanged', detail: 'the host matches the plan' };
       const { steps, gathered, observed, gone } = await this.#look();
       const left =
         this.#desired.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
-      const detail = this.#desired.intent === 'gone' ? 'nothing is left' : 'all is as it should be';
+      const detail = this.#desired.intent === 'gone' ? 'nothing is left' : 'the host matches the plan';
       if (left.length === 0 && steps.length === 0) return { state: 'succeeded', detail };
       const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
         shownPath(path, gathered.facts.home),

@@ -18,6 +18,6 @@ export function fenceLines(fence: LockFence | null | undefined): string {
   const lock = shellQuote(fence.path);
   const isThere = fence.mayVanish ? `[ -f ${lock} ] && ` : '';
   return `if ${isThere}! grep -q ${shellQuote(`^  "token": "${fence.token}",$`)} ${lock} 2>/dev/null; then
-  echo 'this operation does not hold the lock of this host any more' >&2; exit ${LOCK_LOST}
+  echo 'this operation no longer holds the lock on this host' >&2; exit ${LOCK_LOST}
 fi`;
 }

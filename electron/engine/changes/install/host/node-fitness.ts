@@ -91,10 +91,13 @@ function replacedFinding(
   const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
   if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
   if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
-  const nextStep = 'Replace it again to continue, or abandon that. Without a quorum, recover the cluster.';
+  const nextStep = 'Run the replacement again to continue, or abandon it. Without a quorum, recover the cluster.';
   const folder = member.dataFolder ?? undefined;
   return {
-    ...refusing('portInUse', fail('ports', `${member.name} is to replace ${old.name}, and has its ports`, nextStep)),
+    ...refusing(
+      'portInUse',
+      fail('ports', `${member.name} is the pending replacement for ${old.name} and uses the same ports`, nextStep),
+    ),
     remedies: [
       { kind: 'replaceNode', cluster: cluster.name, node: old.name, host: host.name, folder },
       { kind: 'abandonChange', cluster: cluster.name },
@@ -157,7 +160,7 @@ function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): 
 
 /** `hasData`: the node has run there before. Replacing it keeps the cluster's data. */
 function otherPorts({ cluster, member, host, isNewcomer }: DesiredHost, hasData: boolean): Advice {
-  const replace = 'replace the node with one on other ports';
+  const replace = 'replace the node with a new node on other ports';
   if (hasData)
     return advice(replace, {
       kind: 'replaceWithOtherPorts',
@@ -165,6 +168,6 @@ function otherPorts({ cluster, member, host, isNewcomer }: DesiredHost, hasData:
       node: member.name,
       host: host.name,
     });
-  if (isNewcomer) return 'give the new node other ports';
+  if (isNewcomer) return 'specify other ports for the new node';
   return `${replace}. A cluster that has never run can be created again with other ports`;
 }

@@ -6,12 +6,13 @@ export function notAsWanted(intent: DesiredHost['intent'], shown: readonly strin
   if (intent === 'gone')
     return {
       kind: 'residue',
-      message: `Something is left: ${shown.slice(0, 20).join(', ')}.`,
-      nextStep: 'Check what it is and remove it if nothing else needs it.',
+      message: `Some items were not removed: ${shown.slice(0, 20).join(', ')}.`,
+      nextStep: 'Check these items, and remove them if nothing else needs them.',
     };
   return {
     kind: 'notAsWanted',
-    message: `All steps succeeded, but these still differ from the plan: ${shown.join(', ')}.`,
-    nextStep: 'See who else changes them (a configuration manager?), then run this again.',
+    message: `All steps succeeded, but these items still differ from the plan: ${shown.join(', ')}.`,
+    nextStep:
+      'Check whether something else changes them, such as a configuration management tool, then run this again.',
   };
 }

@@ -36,7 +36,7 @@ function adviceFor({ clusterId: cluster, name: node, formerAddresses }: Asked, e
   if (!(error instanceof EtcdCallError)) return seeLog({ cluster, node });
   if (error.kind === 'notSent' && formerAddresses !== undefined && codeOf(error.cause) === 'ECONNREFUSED')
     return joined([
-      advice(`If ${node} has not followed its host to this address yet, apply the plan.`, {
+      advice(`If ${node} is not yet configured for this address of its host, apply the plan.`, {
         kind: 'applyPlan',
         cluster,
       }),
@@ -46,24 +46,27 @@ function adviceFor({ clusterId: cluster, name: node, formerAddresses }: Asked, e
   if (error.refusal === 'noSpace')
     return advice("The leader's disk is full: free some space.", { kind: 'readRunbook', runbook: 'disk-full' });
   if (error.kind === 'refused')
-    return advice('The node answers, but refuses the request: remove what it names.', {
+    return advice('The node responds but refuses the request. Fix the cause that it reports.', {
       kind: 'readRunbook',
       runbook: 'clients-not-served',
     });
-  return advice('The node was reached, but no quorum answered it in time. The status says which nodes are missing.', {
-    kind: 'showStatus',
-    cluster,
-  });
+  return advice(
+    'The node was reached, but no quorum responded in time. The cluster status shows which nodes are missing.',
+    {
+      kind: 'showStatus',
+      cluster,
+    },
+  );
 }
 
 function whenNotConnected({ cluster, node }: { cluster: string; node: string }, cause: unknown, renew: Remedy): Advice {
   const code = codeOf(cause);
   if (EXPIRED.test(code)) return advice('Replace the certificates, which have expired.', renew);
   if (code === NOT_YET_VALID)
-    return 'Correct the clock of this computer, which is before the start of the certificate.';
+    return "Correct this computer's clock, which shows a time before the certificate becomes valid.";
   if (OF_TLS.test(code))
     return advice(
-      'The port answers with another certificate than the expected one, or refuses that of this console. Check that the node has the port, and replace the certificates.',
+      "The server on this port presents an unexpected certificate, or refuses this console's certificate. Check that the node is the process listening on the port, and replace the certificates.",
       renew,
     );
   return advice(

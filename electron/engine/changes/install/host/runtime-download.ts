@@ -21,7 +21,7 @@ export function downloadUrl({ name, version }: RuntimePackage): URL | null {
 
 /** Writes the executable to `to`. The caller checks its digest. */
 export async function unpackRuntime(from: URL | string | null, wanted: RuntimePackage, to: string): Promise<void> {
-  if (from === null) throw new Error("npm's registry is no URL");
+  if (from === null) throw new Error("npm's registry setting is not a valid URL");
   const archive = from instanceof URL ? await download(from) : createReadStream(from);
   try {
     await new Promise<void>((resolve, reject) => {
@@ -47,12 +47,12 @@ export async function unpackRuntime(from: URL | string | null, wanted: RuntimePa
 async function download(url: URL, redirects = 0): Promise<Readable> {
   const { Agent, get } = url.protocol === 'https:' ? https : http;
   const request = get(url, { agent: new Agent({ proxyEnv: process.env }), timeout: SILENT_MS });
-  request.on('timeout', () => request.destroy(new Error(`${url.host} was silent for a minute`)));
+  request.on('timeout', () => request.destroy(new Error(`${url.host} sent no data for a minute`)));
   const [response] = (await once(request, 'response')) as [http.IncomingMessage];
   request.on('error', (error) => response.destroy(error));
   if (response.statusCode === 200) return response;
   response.destroy();
   const { location } = response.headers;
   if (location !== undefined && redirects < MOST_REDIRECTS) return download(new URL(location, url), redirects + 1);
-  throw new Error(`${url.host} answered with the status ${response.statusCode}`);
+  throw new Error(`${url.host} responded with status ${response.statusCode}`);
 }

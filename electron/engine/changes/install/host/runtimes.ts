@@ -49,7 +49,7 @@ export class Runtimes {
       if (path === undefined || !existsSync(path)) continue;
       const facts = await this.factsOf(path).catch(() => null);
       if (facts?.digest === pinned.sha256) return path;
-      damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has another digest, and is not used'}.`);
+      damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has the wrong digest and is not used'}.`);
     }
     const { downloadUrl, unpackRuntime } = await import('./runtime-download.ts');
     const url = downloadUrl(pinned);
@@ -96,8 +96,8 @@ export class Runtimes {
     throw new FailureError({
       kind: 'wrongArchitecture',
       host,
-      message: `${host} is ${machine}, and there is a runtime for ${listed(known)} only.`,
-      nextStep: 'Use a host of another architecture.',
+      message: `${host} is ${machine}, but a runtime is available for ${listed(known)} only.`,
+      nextStep: 'Use a host with a supported architecture.',
     });
   }
 }
@@ -109,7 +109,7 @@ function explained(
   if (code === 'ENOSPC' || code === 'EDQUOT' || (path !== undefined && path !== brought))
     return {
       why: `It cannot be stored: ${message}.`,
-      nextStep: `Make ${dirname(brought)} a folder that you may write to, with free space and nothing in the way`,
+      nextStep: `Make sure that ${dirname(brought)} is a writable directory with free space and no conflicting files`,
     };
   const why = `${isBrought ? `${brought} cannot be used` : 'The download failed'}: ${message}.`;
   if (url === null) return { why, nextStep: `Correct npm's setting "registry", or save the package as ${brought}` };

@@ -22,8 +22,8 @@ export function scriptFailure(error: unknown, { host, what }: { host: string; wh
   if (exitCode === LOCK_LOST)
     return failed({
       kind: 'lockLost',
-      message: `The operation lock on ${host} is not this operation's any more: it was not renewed in time (this computer slept, or was cut off), and another one took it. That step changed nothing.`,
-      nextStep: 'See what the other console does, and run this again after it.',
+      message: `This operation lost its lock on ${host}. The lock was not renewed in time (this computer was asleep or disconnected), and another operation took it. That step changed nothing.`,
+      nextStep: 'Check what the other console is doing, and run this again when it has finished.',
     });
   return failed({
     kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',

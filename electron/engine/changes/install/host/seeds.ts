@@ -56,9 +56,9 @@ export class Seeds {
     throw new FailureError({
       kind: 'noSeed',
       host: host.name,
-      message: `${member.name} must begin with the snapshot that ${cluster.name} began with, and this console does not have it (${path}). Its data were not touched.`,
+      message: `${member.name} must start from the initial snapshot of ${cluster.name}, but this console does not have that snapshot (${path}). The node's data was not touched.`,
       nextStep:
-        'Apply the plan in the console that restored the cluster. Without that console: if the cluster serves, replace the node; if not, restore a backup again.',
+        'Apply the plan in the console that restored the cluster. If that console is unavailable, replace the node if the cluster is serving, or else restore a backup again.',
       remedies: [
         { kind: 'replaceNode', cluster: cluster.name, node: member.name, host: host.name },
         { kind: 'restoreInPlace', cluster: cluster.name },

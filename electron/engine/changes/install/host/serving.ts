@@ -39,7 +39,7 @@ export async function waitForQuorum(
   const { clusterId, including, report } = wanted;
   const wait = { clusterId, report, timeoutMs: limitMs.agreement, signal };
   const leader = await followWork(port, wait, (status) => agreedLeader(status, including));
-  if (leader) return { state: 'succeeded', detail: `${leader.name} leads` };
+  if (leader) return { state: 'succeeded', detail: `${leader.name} is the leader` };
   throw noQuorum(port.status(clusterId));
 }
 
@@ -70,7 +70,7 @@ function noQuorum(status: ClusterStatus): FailureError {
   const words = members.map((member) => {
     const { name, sample, service } = member;
     if (!sample && sayWork(member) !== null) return `${name} ${sayWork(member)}`;
-    if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
+    if (!sample) return `${name} does not respond${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
     return `${name} follows ${leader} and reaches ${reached} of ${members.length - 1} peers`;
@@ -81,14 +81,14 @@ function noQuorum(status: ClusterStatus): FailureError {
   const showLog = { kind: 'showLog', cluster: cluster.name } as const;
   const otherwise = isCut
     ? advice(
-        "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs.",
+        "Check that the hosts can reach each other on the peer port, which a firewall may block, and read the nodes' logs.",
         { kind: 'checkHosts', hosts: names },
         showLog,
       )
     : advice("Read the nodes' logs.", showLog);
   return new FailureError({
     kind: 'noQuorum',
-    message: `The nodes did not agree on a leader, and none was seen to make progress for at least ${formatDuration(limitMs.agreement)}: ${words.join('; ')}.`,
+    message: `The nodes did not agree on a leader, and no progress was observed for at least ${formatDuration(limitMs.agreement)}: ${words.join('; ')}.`,
     ...asNextStep(joined([...nextStepsOr(status, otherwise), 'Then run this again.'])),
   });
 }
@@ -117,7 +117,7 @@ export async function verifyServing(
     const first = clients[0];
     if (!first) throw new Error('a cluster has members');
     const refusal = await persist({ member: first.member, ...trying }, () => put(first.client, probe));
-    if (refusal === 'corrupt') return { state: 'skipped', detail: "a client's alarm refuses every change" };
+    if (refusal === 'corrupt') return { state: 'skipped', detail: 'an alarm raised by a client blocks all writes' };
     const written = refusal === null ? probe.value : null;
     await Promise.all(
       clients.map(({ member, client }) =>
@@ -125,13 +125,13 @@ export async function verifyServing(
           const found = await client.get(probe.key);
           const value = found === null ? null : Buffer.from(found.value).toString('utf8');
           if (value !== written)
-            throw new Error(`a linearizable read gave ${value ?? 'nothing'}, not what was written`);
+            throw new Error(`a linearizable read returned ${value ?? 'nothing'}, not the value that was written`);
         }),
       ),
     );
     await persist({ member: first.member, ...trying }, () => remove(first.client));
     isRemoved = true;
-    const how = refusal === null ? 'written once' : 'the quota or an alarm refuses puts; deleted once';
+    const how = refusal === null ? 'test key written' : 'the quota or an alarm refuses puts; test key deleted';
     return { state: 'succeeded', detail: `${how}, read on ${each}${sayRelayed(ways)}` };
   } finally {
     signal.removeEventListener('abort', close);
@@ -145,7 +145,7 @@ export async function verifyServing(
 /** A firewall that keeps this computer out may keep the clients out too, so the operator is told. */
 function sayRelayed(ways: readonly KeptWay[]): string {
   const names = ways.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
-  return names.length === 0 ? '' : `; through SSH to ${listed(names)}, since this computer has no direct way`;
+  return names.length === 0 ? '' : `; through SSH to ${listed(names)}, since this computer cannot connect directly`;
 }
 
 /** null: it was written. */

@@ -54,7 +54,8 @@ export const applySteps: Script<StepsInput> = {
   limits: { patienceMs: limitMs.queuedScript },
   shell: ({ steps, ...at }) => stepScript(steps, at),
   read: (stdout, { steps }) => {
-    if (stepsDone(stdout) < steps.length) throw new Error(`the host did ${stepsDone(stdout)} of ${steps.length} steps`);
+    if (stepsDone(stdout) < steps.length)
+      throw new Error(`the host completed ${stepsDone(stdout)} of ${steps.length} steps`);
   },
 };
 
@@ -129,7 +130,7 @@ plain_folder() {
   if [ -d "$1" ]; then access "$@"; else mkdir -m "$3" "$1"; [ -z "$2" ] || chown "$2" "$1"; fi
 }
 folder() { # path, owner:group or nothing, mode, the function that makes it
-  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a directory"
   "$4" "$1" "$2" "$3"
   touched="$touched
 \${1%/*}/"
@@ -165,7 +166,7 @@ sync_touched() ( # each folder once
   set -- $(printf '%s\n' "$touched" | sort -u)
   [ $# -eq 0 ] || sync "$@"
 )
-remove_file() { [ ! -d "$1" ] || [ -L "$1" ] || in_the_way "$1 is a folder"; rm -f -- "$1"; }
+remove_file() { [ ! -d "$1" ] || [ -L "$1" ] || in_the_way "$1 is a directory"; rm -f -- "$1"; }
 remove_tree() { # path, the command that removes it
   [ ! -L "$1" ] || in_the_way "$1 is a link"
   $2 "$1"
@@ -282,7 +283,7 @@ fi`;
 
 /** A shell line that ends the script if the folder is a link. `path` is expanded by the shell. */
 export function refuseLink(path: string): string {
-  return `[ ! -L "${path}" ] || { echo "${path} is a symbolic link, not a folder" >&2; exit ${NOT_OURS}; }`;
+  return `[ ! -L "${path}" ] || { echo "${path} is a symbolic link, not a directory" >&2; exit ${NOT_OURS}; }`;
 }
 
 function deleteTables({ path, tablePrefix }: Extract<Resource, { kind: 'noTree' }>): string {

@@ -44,13 +44,15 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
   const { check, who, told, listen, field } = port;
   const isName = resolved !== listen && !isWildcard(listen) && !listen.includes(':');
   const source = hostsLine === null ? '' : ` (line ${hostsLine} of /etc/hosts)`;
-  const means = `On the host itself, ${listen} is ${resolved}${source}`;
-  const real = reachedAt ?? `an address of the host that ${who} reach`;
+  const means = `On the host itself, ${listen} resolves to ${resolved}${source}`;
+  const real = reachedAt ?? `an address of the host that ${who} can reach`;
   const translated =
-    listen === told ? ` If ${told} is translated on the way, set the listen address for ${who} to that instead.` : '';
+    listen === told
+      ? ` If ${told} is translated by NAT, set the listen address for ${who} to that address instead.`
+      : '';
   const nextStep = isName
-    ? `Make ${listen} mean ${real} in /etc/hosts there, or change the host's ${field} to that.`
-    : `Change the host's ${field} to one that it has${reachedAt === null ? '' : `, such as ${reachedAt}`}.${translated}`;
+    ? `Map ${listen} to ${real} in /etc/hosts on the host, or change the host's ${field} to that address.`
+    : `Change the host's ${field} to one of its own addresses${reachedAt === null ? '' : `, such as ${reachedAt}`}.${translated}`;
   const refused = (found: string) => refusing('wrongAddress', fail(check, found, nextStep));
   switch (state) {
     case 'usable': {
@@ -59,15 +61,16 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
     }
     case 'untried':
       return (
-        mismatchOf(port) ?? unknown(check, `listening on ${listen} could not be tried`, 'See `ip address` on the host.')
+        mismatchOf(port) ??
+        unknown(check, `listening on ${listen} could not be tested`, 'See `ip address` on the host.')
       );
     case 'unresolved':
       return refused(`The host cannot resolve its own name ${listen}, so a node cannot listen there`);
     case 'local':
-      return refused(`${means}: a node would listen there, where no other host reaches it`);
+      return refused(`${means}: a node would listen there, where no other host can reach it`);
     case 'foreign':
       return refused(
-        `${isName ? `${means}. ` : ''}No interface of the host has ${resolved}, so a node cannot listen there`,
+        `${isName ? `${means}. ` : ''}No network interface on the host has the address ${resolved}, so a node cannot listen there`,
       );
   }
 }
@@ -83,10 +86,10 @@ function mismatchOf({ check, who, told, listen, field }: Port): Finding | null {
         `Change the host's ${field} to ${instead}.`,
       ),
     );
-  if (listen === '0.0.0.0' && told.includes(':')) return refused('takes only IPv4', '::');
+  if (listen === '0.0.0.0' && told.includes(':')) return refused('accepts only IPv4 connections', '::');
   // Clients may come through a proxy on the host. Peers must connect directly.
   if (who === 'peers' && isLoopback(listen) && !isLoopback(told))
-    return refused('is reached only from its own host', 'one of its interfaces');
+    return refused('is reachable only from its own host', 'the address of one of its network interfaces');
   return null;
 }
 
@@ -95,7 +98,10 @@ function isLoopback(address: string): boolean {
 }
 
 export function peerNameFinding({ name, resolved }: BadName): Finding {
-  const found = resolved === null ? `The name ${name} is unknown there` : `The name ${name} is ${resolved} there`;
-  const nextStep = `Give it the right address in DNS or in /etc/hosts, or change the address of that host to an IP address.`;
+  const found =
+    resolved === null
+      ? `The name ${name} cannot be resolved on this host`
+      : `The name ${name} resolves to ${resolved} on this host`;
+  const nextStep = `Map the name to the correct address in DNS or in /etc/hosts, or change the address of the peer's host to an IP address.`;
   return refusing('wrongAddress', fail(CHECK, `${found}, so the node cannot reach its peer`, nextStep));
 }

@@ -102,7 +102,11 @@ describe('the plan of a cluster', () => {
     ],
     ['a home without rights', having({ homeWritable: false }), /ops cannot write to \/home\/ops/],
     ['a noexec home', having({ homeDisk: { ...homeDisk, options: ['noexec'] } }), /noexec/],
-    ['a listener', having({ listeners: [{ address: '0.0.0.0', port: 2379 }] }), /Something else listens on port 2379/],
+    [
+      'a listener',
+      having({ listeners: [{ address: '0.0.0.0', port: 2379 }] }),
+      /Another process is listening on port 2379/,
+    ],
     [
       'a node of another cluster',
       { memberPorts: [{ port: 2380, cluster: 'old' }] },
@@ -124,10 +128,10 @@ describe('the plan of a cluster', () => {
     const twin = host(2, { place: host(1).place });
     expect(plan([host(1), twin, host(3)]).refusals).toEqual([expect.stringMatching(/same machine and the same login/)]);
     expect(plan([host(1), host(1)])).toMatchObject({
-      refusals: [expect.stringMatching(/^\S+ is named twice; a host carries one node of a cluster\.$/)],
+      refusals: [expect.stringMatching(/^\S+ is listed twice; a host can run only one node of a cluster\.$/)],
       warnings: [],
     });
-    expect(plan([host(1)], { takenNames: ['orders'] }).refusals).toEqual([expect.stringMatching(/exists already/)]);
+    expect(plan([host(1)], { takenNames: ['orders'] }).refusals).toEqual([expect.stringMatching(/already exists/)]);
   });
 
   it('warns of copies of one image, of sizes that gain nothing, and of clocks', () => {

@@ -80,7 +80,7 @@ export function planCluster(input: ClusterPlanInput): JudgedPlan {
 function namedTwice({ hosts }: ClusterPlanInput): string[] {
   const names = hosts.map(({ view }) => view.name);
   const repeated = new Set(names.filter((name, at) => names.indexOf(name) < at));
-  return [...repeated].map((name) => `${name} is named twice; a host carries one node of a cluster.`);
+  return [...repeated].map((name) => `${name} is listed twice; a host can run only one node of a cluster.`);
 }
 
 function putsOf(input: ClusterPlanInput): string[] {
@@ -106,7 +106,7 @@ function sayPorts({ view, peerPort, clientPort }: PlannedHost): string {
 
 function alsoLingering({ view, gathered }: PlannedHost): string[] {
   if (gathered === null || !['allowed', 'bySudo'].includes(gathered.life.lingering)) return [];
-  return [`${view.name}: lingering for ${gathered.facts.user}, so that the node outlives the logout and a reboot`];
+  return [`${view.name}: lingering for ${gathered.facts.user}, so that the node survives logout and reboot`];
 }
 
 function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): string {
@@ -120,11 +120,11 @@ function refusalsOfWhole(input: ClusterPlanInput): string[] {
     input.hosts.map(({ view }) => view),
   );
   if (input.takenNames.includes(input.name))
-    refusals.push(`A cluster named ${input.name} exists already; choose another name.`);
+    refusals.push(`A cluster named ${input.name} already exists; choose another name.`);
   for (const [first, second] of pairs(input.hosts)) {
     if (isSamePlace(first, second))
       refusals.push(
-        `${first.view.name} and ${second.view.name} are the same machine and the same login: one failure would take both nodes. Remove one of them.`,
+        `${first.view.name} and ${second.view.name} are the same machine and the same login: one failure would take down both nodes. Remove one of them.`,
       );
   }
   return refusals;
@@ -167,7 +167,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
   for (const hosts of sharingMachineId(input.hosts).map((same) => same.map(({ view }) => view.name)))
     warnings.push(
       advice(
-        `${listed(hosts)} have the same machine id: they are one machine, or copies of one image. A check of the hosts shows how to give one a new id.`,
+        `${listed(hosts)} have the same machine id: they are the same machine, or copies of one image. Check the hosts to see how to generate a new id.`,
         { kind: 'checkHosts', hosts },
       ),
     );

@@ -43,16 +43,16 @@ function fileSystemFinding(path: string, { type, mountPoint, options }: Disk): F
   const found = `${type} at ${mountPoint}`;
   if (type === 'ext4' || type === 'xfs') return pass(check, found);
   if (type === 'tmpfs' || type === 'ramfs')
-    return fail(check, `${found}: in memory, lost at a reboot`, 'Choose a folder on a disk.');
+    return fail(check, `${found}: in memory, lost at a reboot`, 'Choose a directory on a disk.');
   if (REMOTE.test(type)) {
     const why = 'on the network: a sync may not be durable, and a network outage blocks the log';
-    return fail(check, `${found}: ${why}`, 'Choose a folder on a local disk.');
+    return fail(check, `${found}: ${why}`, 'Choose a directory on a local disk.');
   }
   if (type === 'overlay')
     return warn(
       check,
       `${found}: a container layer, deleted with the container`,
-      'Choose a folder on a separate disk.',
+      'Choose a directory on a separate disk.',
     );
   return warn(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
 }
@@ -64,13 +64,13 @@ function spaceFinding({ path, neededBytes }: Omit<Folder, 'disk'>, { freeBytes, 
     return refusing('noSpace', fail(check, found, 'Free space on that file system (`df -h` shows it).'));
   }
   const found = `${formatBytes(freeBytes)} (${Math.round((100 * freeBytes) / totalBytes)} %) in ${path}`;
-  const more = `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`;
+  const more = `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave space for the log and snapshots.`;
   return freeBytes < COMFORTABLE_FREE_BYTES ? warn(check, found, more) : pass(check, found);
 }
 
 function inodesFinding(path: string, { freeInodes, type }: Disk): Finding {
   const check = 'inodes';
-  const nextStep = 'Remove files that nobody needs.';
+  const nextStep = 'Remove files that are no longer needed.';
   if (freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(type ?? ''))
     return refusing('noSpace', fail(check, `No file can be created in ${path}: no inode is free`, nextStep));
   // btrfs and others report 0.

@@ -68,8 +68,8 @@ export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember
 
 export function sayEmptied(cluster: string, emptied: readonly SeenMember[], way: 'replace' | 'recover'): Advice {
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
-  const cause = `Nothing is left of ${nodes}. Installing that again would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
+  const cause = `Nothing is left of ${nodes}. Reinstalling would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
   if (way === 'recover') return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
   const ways = emptied.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
-  return advice(`${cause} Otherwise replace what is lost.`, ...ways);
+  return advice(`${cause} Otherwise replace each lost node.`, ...ways);
 }

@@ -14,7 +14,7 @@ export function firewallHints(
   const hints = firewalls.map((firewall) => {
     switch (firewall) {
       case 'firewalld':
-        return `firewalld runs: firewall-cmd --permanent --add-port=${peerPort}/tcp --add-port=${clientPort}/tcp && firewall-cmd --reload`;
+        return `firewalld is running: firewall-cmd --permanent --add-port=${peerPort}/tcp --add-port=${clientPort}/tcp && firewall-cmd --reload`;
       case 'ufw':
         return `ufw is on: ${peers.map((peer) => `ufw allow from ${peer} to any port ${peerPort} proto tcp`).join(' && ')}; ufw allow ${clientPort}/tcp`;
       default:
@@ -27,7 +27,7 @@ export function firewallHints(
     ...hints,
     ...firewalls.map(
       (firewall) =>
-        `the metrics port needs no certificate; open it only for your monitoring's ADDRESS: ${openTo(firewall, metrics.port)}`,
+        `the metrics port needs no certificate; open it only to the ADDRESS of your monitoring system: ${openTo(firewall, metrics.port)}`,
     ),
   ];
 }

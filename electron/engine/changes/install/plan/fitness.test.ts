@@ -90,7 +90,7 @@ test.for<[string, Partial<FitnessInput>, ...string[]]>([
 test('a plan is refused by what prevents the node, and warns of what else fails', () => {
   expect(objectionsTo('db1', judged(home({ type: 'tmpfs', freeBytes: 64 * MIB, freeInodes: 5 })))).toMatchObject({
     refusals: [{ text: expect.stringMatching(/^db1: \/home\/ops has 64 MiB free; 512 MiB are needed\. Free space/) }],
-    warnings: [{ text: 'db1: tmpfs at /: in memory, lost at a reboot. Choose a folder on a disk.' }],
+    warnings: [{ text: 'db1: tmpfs at /: in memory, lost at a reboot. Choose a directory on a disk.' }],
   });
 });
 

@@ -38,8 +38,8 @@ export interface FitnessInput {
 export function judgeFitness(input: FitnessInput): Finding[] {
   const { gathered, programs, data, ports } = input;
   const withData = data ?? programs;
-  const missing = `There is no folder ${data?.path} for the data`;
-  const make = 'Correct the path, mount the disk there or make the folder.';
+  const missing = `The data directory ${data?.path} does not exist`;
+  const make = 'Correct the path, mount the disk there or create the directory.';
   return [
     ...platformFindings(gathered.facts),
     placeFinding(input),
@@ -70,7 +70,7 @@ function platformFindings({ architecture, kernel, libc }: HostFacts): Finding[] 
   return [
     judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),
     libc === null
-      ? unknown('C library', 'not reported', `Make sure it has ${glibc}.`)
+      ? unknown('C library', 'not reported', `Make sure that the host has ${glibc}.`)
       : judged('C library', libc, runsRuntime(libc) ? null : glibc),
   ];
 }
@@ -80,16 +80,19 @@ function placeFinding({ place, gathered, programs, data }: FitnessInput): Findin
   const { home, user, serviceManager } = gathered.facts;
   const check = place === 'home' ? 'home folder' : 'system folders';
   if (place === 'system' && serviceManager !== 'systemd') {
-    const found = 'systemd does not run there, and the system place needs it';
-    return refusing('noServiceManager', fail(check, found, 'Use the home place, which has a supervisor of its own.'));
+    const found = 'systemd is not running on the host, but the system installation mode requires it';
+    return refusing(
+      'noServiceManager',
+      fail(check, found, 'Use the home installation mode, which has its own supervisor.'),
+    );
   }
   if (place === 'home' && !gathered.homeWritable) {
-    const nextStep = `Give ${user} the right to write there (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`;
+    const nextStep = `Grant ${user} write permission (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`;
     return refusing('noRights', fail(check, `${user} cannot write to ${home}`, nextStep));
   }
   if (programs?.disk?.options.includes('noexec') && programs.neededBytes > 0) {
-    const found = `Programs may not be run from ${programs.path}: its file system is mounted noexec`;
-    return refusing('noexec', fail(check, found, 'Remount it with exec, or use the other place.'));
+    const found = `Programs cannot be run from ${programs.path}: its file system is mounted noexec`;
+    return refusing('noexec', fail(check, found, 'Remount it with exec, or use the other installation mode.'));
   }
   const refused = programs && data && diskFindings(programs).find(({ refusal }) => refusal !== undefined);
   return refused ? { ...refused, check } : pass(check, `${programs?.path ?? 'it'} is writable`);
@@ -97,27 +100,31 @@ function placeFinding({ place, gathered, programs, data }: FitnessInput): Findin
 
 /** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
 function portFinding(port: number, input: FitnessInput): Finding {
-  const { place, gathered, listen, ports, memberPorts, otherPorts = 'give other ports' } = input;
+  const { place, gathered, listen, ports, memberPorts, otherPorts = 'specify other ports' } = input;
   const address = port === ports[0] ? listen.peer : listen.client;
   const check = `port ${port}`;
   const refused = (found: string, nextStep: string) => refusing('portInUse', warn(check, found, nextStep));
-  if (ports[0] === ports[1]) return refused(`Peers and clients cannot share port ${port}`, 'Give two different ports.');
+  if (ports[0] === ports[1])
+    return refused(`Peers and clients cannot share port ${port}`, 'Specify two different ports.');
   const cluster = memberPorts.find((one) => one.port === port)?.cluster;
   if (cluster !== undefined)
     return {
-      ...refused(`Port ${port} belongs to the cluster ${cluster}`, 'Another node needs other ports.'),
+      ...refused(`Port ${port} belongs to the cluster ${cluster}`, 'Choose different ports for an additional node.'),
       verdict: 'pass',
     };
   if (gathered.listeners.some((one) => one.port === port && overlaps(one.address, address))) {
-    const nextStep = `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${textOf(otherPorts)}.`;
+    const nextStep = `Find the process (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${textOf(otherPorts)}.`;
     return {
-      ...refused(`Something else listens on port ${port} of ${address}`, nextStep),
+      ...refused(`Another process is listening on port ${port} of ${address}`, nextStep),
       ...remediesOf([otherPorts]),
     };
   }
   // In the system place, the unit gives the node this right.
   if (place === 'home' && port < 1024 && gathered.facts.privilege !== 'root')
-    return refused(`Only root may listen on port ${port}`, 'Give a port from 1024 up, or use the system place.');
+    return refused(
+      `Only root may listen on port ${port}`,
+      'Specify port 1024 or higher, or use the system installation mode.',
+    );
   return pass(check, 'free');
 }
 

@@ -58,11 +58,11 @@ function stepFor(
     }
     case 'linger': {
       const diff = `+ ${resource.bySudo ? 'sudo ' : ''}loginctl enable-linger ${resource.user}`;
-      const why = 'the node is to outlive the logout and a reboot';
+      const why = 'the node must survive logout and reboot';
       return seen.entries.has(resource.path) ? null : { change: 'create', diff, why };
     }
     case 'noLinger': {
-      const why = 'no node needs the login to linger any more';
+      const why = 'no node needs lingering for this user any more';
       const diff = `- loginctl enable-linger ${resource.user}`;
       return seen.entries.has(resource.path) ? { change: 'remove', diff, why } : null;
     }
@@ -79,7 +79,7 @@ function stepFor(
       return noServiceStep(seen.services.get(resource.nodeId));
     case 'noUser':
       return seen.users.has(resource.name)
-        ? { change: 'remove', diff: null, why: 'no node of this host needs it any more' }
+        ? { change: 'remove', diff: null, why: 'no node on this host needs it any more' }
         : null;
     case 'noFile':
     case 'noTree':
@@ -187,7 +187,7 @@ function serviceStep(
     return {
       change: 'restart',
       diff: null,
-      why: `it was started before these changed: ${newer.map(targetOf).join(', ')}`,
+      why: `it was started before these files changed: ${newer.map(targetOf).join(', ')}`,
     };
   if (service.needsReload) return { change: 'restart', diff: null, why: 'its unit was changed since it was started' };
   return null;

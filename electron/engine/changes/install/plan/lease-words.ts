@@ -1,3 +1,3 @@
 /** What the previews say of leases when writes are taken back. */
 export const LEASES_END =
-  'No lease from before can be renewed: its client is told that it has ended, and its keys expire with it. A lock whose key is taken back is free at once, so it can have a second holder until the first tries to renew its lease.';
+  'Existing leases cannot be renewed: clients are told that their leases have expired, and the attached keys expire with them. A lock whose key is reverted is released immediately, so it can have a second holder until the first holder tries to renew its lease.';

@@ -12,13 +12,15 @@ const CHECK = 'service manager';
 export function lifetimeFinding({ facts: { serviceManager, user }, life }: Login, origin: HostView['origin']): Finding {
   if (serviceManager !== 'systemd' || origin === 'lab')
     return pass(CHECK, "none; Synod's own supervisor keeps nodes running, but not across a reboot");
-  if (life.lingering === 'on') return pass(CHECK, `systemd; ${user} lingers, so its nodes outlive logout and reboot`);
+  if (life.lingering === 'on')
+    return pass(CHECK, `systemd; lingering is enabled for ${user}, so nodes survive logout and reboot`);
   if (life.lingering !== 'off')
-    return pass(CHECK, `systemd; ${user} will be made to linger for a new node, so that it outlives logout and reboot`);
-  const nextStep = `Let the login linger (\`loginctl enable-linger ${user}\` as root), or use the system place.`;
-  const cannot = `${user} does not linger and cannot turn that on`;
-  if (!life.isKilledAtLogout) return warn(CHECK, `Nodes in the home stay down after a reboot: ${cannot}`, nextStep);
-  const found = `Nodes in the home end when the console disconnects: logind kills the login's processes (KillUserProcesses), and ${cannot}`;
+    return pass(CHECK, `systemd; lingering will be enabled for ${user}, so that a new node survives logout and reboot`);
+  const nextStep = `Enable lingering (\`loginctl enable-linger ${user}\` as root), or use the system installation mode.`;
+  const cannot = `lingering is disabled and ${user} cannot enable it`;
+  if (!life.isKilledAtLogout)
+    return warn(CHECK, `Nodes in the home installation mode stay down after a reboot: ${cannot}`, nextStep);
+  const found = `Nodes in the home installation mode are terminated when the console disconnects: logind kills the user's processes (KillUserProcesses), and ${cannot}`;
   return refusing('endsAtLogout', fail(CHECK, found, nextStep));
 }
 

@@ -13,7 +13,7 @@ const onLoopback = clusterWith({ address: '127.0.0.1', port: 2381 });
 
 test.for<[string, Partial<MetricsPortInput>, string]>([
   ['a free port', {}, 'accepted'],
-  ['the client port', { cluster: clusterWith({ port: 2379 }) }, 'peers or clients'],
+  ['the client port', { cluster: clusterWith({ port: 2379 }) }, 'peer or client port'],
   ["another cluster's port", { memberPorts: [{ port: 2381, cluster: 'locks' }] }, 'cluster locks'],
   ['a foreign listener', { listeners }, 'in use'],
   ['a foreign listener beside the running node', { listeners, runningConfig: '{}' }, 'in use'],

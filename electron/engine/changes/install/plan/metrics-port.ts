@@ -31,9 +31,9 @@ export function metricsPortProblem(input: MetricsPortInput): Finding | null {
   const { address, port } = wanted;
   const refusal = (why: string, nextStep = 'Choose another metrics port.') =>
     refusing('portInUse', fail(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep));
-  if (port === member.peerPort || port === member.clientPort) return refusal('is the port for peers or clients');
+  if (port === member.peerPort || port === member.clientPort) return refusal('is already the peer or client port');
   if (input.sharesNetwork && (address !== client || isWildcard(address)))
-    return refusal('would be shared by all nodes on this computer', 'Give the metrics port without an address.');
+    return refusal('would be shared by all nodes on this computer', 'Specify the metrics port without an address.');
   const owner = input.memberPorts.find((one) => one.port === port && one.cluster !== cluster.name);
   if (owner) return refusal(`belongs to the cluster ${owner.cluster}`);
   if (runningConfig !== null && mayListenOn(port, runningConfig)) return null;

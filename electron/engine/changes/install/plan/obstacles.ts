@@ -112,8 +112,8 @@ function laterGeneration({ place, nodeId, desired, observed, home }: ObstacleInp
   if (wanted === null || found === null || found <= wanted) return null;
   return {
     kind: 'foreignData',
-    message: `${shownPath(configDir, home)} is in generation ${found} of the cluster, and this console knows only generation ${wanted}: another one has restored or recovered it.`,
-    nextStep: 'Take the cluster over from its hosts, then run this again.',
+    message: `${shownPath(configDir, home)} is in generation ${found} of the cluster, but this console knows only generation ${wanted}: another console has restored or recovered the cluster.`,
+    nextStep: 'Adopt the cluster from its hosts, then run this again.',
   };
 }
 
@@ -140,7 +140,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
   return {
     kind: 'foreignUser',
     message: `A user ${wanted.name} already exists and can log in (shell ${user.shell}), so Synod did not create it.`,
-    nextStep: `See what it is for (\`getent passwd ${wanted.name}\`). Remove or rename it, or use the home place.`,
+    nextStep: `Check what the user is for (\`getent passwd ${wanted.name}\`). Remove or rename it, or use the home installation mode.`,
   };
 }
 

@@ -59,6 +59,6 @@ export function differ(one: Compared, other: Compared): boolean {
 
 export function sayUnused(why: Unused<unknown>['why']): string {
   if (why === 'odd') return "its log differs from the majority's";
-  if (why === 'noData') return "it gives no data, and the log that is left differs from the majority's";
+  if (why === 'noData') return "it provides no data, and the remaining log differs from the majority's";
   return "its log differs from another node's";
 }

@@ -116,7 +116,7 @@ export function whatChanged(planned: readonly PlannedOnHost[], now: readonly Pla
     const targets = [...new Set([...Object.keys(before.seen), ...Object.keys(host.seen)])];
     return targets
       .filter((target) => before.seen[target] !== host.seen[target])
-      .map((target) => `${host.host}: ${target} was ${say(before.seen[target])}, is ${say(host.seen[target])}`);
+      .map((target) => `${host.host}: ${target} was ${say(before.seen[target])}, is now ${say(host.seen[target])}`);
   });
   if (changes.length === 0) return 'the desired state has changed (another version of Synod, other certificates)';
   const more = changes.length - NAMED_AT_MOST;
@@ -124,5 +124,5 @@ export function whatChanged(planned: readonly PlannedOnHost[], now: readonly Pla
 }
 
 function say(seen: string | undefined): string {
-  return (seen ?? 'not part of it').replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/, '$1…');
+  return (seen ?? 'not in the plan').replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/, '$1…');
 }

@@ -11,7 +11,7 @@ export function undoOf(steps: readonly HostStep[], seen: ObservedHost): HostStep
   return steps
     .filter((step) => step.change === 'update')
     .flatMap(({ resource }): HostStep[] => {
-      const back = { change: 'update', diff: null, why: 'the node does not come up with the new one' } as const;
+      const back = { change: 'update', diff: null, why: 'the node does not come up with the new version' } as const;
       if (resource.kind === 'link') {
         const to = seen.links.get(resource.path);
         return to === undefined ? [] : [{ ...back, resource: { ...resource, to } }];

@@ -170,7 +170,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
         kind: 'badFacts',
         host,
         command: 'sh -s (preflight)',
-        message: `The host did not answer the preflight as expected: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
+        message: `The host returned unexpected preflight output: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
         nextStep: 'Check whether the login shell prints extra text, then check again.',
       },
       { cause: parsed.error },

@@ -9,7 +9,7 @@ const FAPOLICYD_RULE = `allow perm=any all : dir=${PROGRAMS}/`;
 /** It comes before the rules that deny, which begin at 30. */
 const RULES_FILE = '/etc/fapolicyd/rules.d/25-synod.rules';
 const RELOAD = 'systemctl restart fapolicyd.service';
-const SYSTEM_ONLY = 'Use the system place: no program in a home may run.';
+const SYSTEM_ONLY = 'Use the system installation mode, because programs in home directories are not allowed to run.';
 
 export function confinementItems(found: Confinement): CheckItem[] {
   return [
@@ -44,23 +44,24 @@ function loginItems({ selinuxLogin }: Confinement): CheckItem[] {
 
 function fapolicydItem(state: NonNullable<Confinement['fapolicyd']>): CheckItem {
   const check = 'fapolicyd';
-  const refuses = 'it has no rule for Synod, and its usual rules refuse programs that are in no package';
+  const refuses =
+    'it has no rule for Synod, and its usual rules refuse programs that were not installed from a package';
   switch (state) {
     case 'permissive':
       return pass(check, 'permissive');
     case 'allows':
-      return pass(check, `it allows ${PROGRAMS}, so use the system place`);
+      return pass(check, `it allows ${PROGRAMS}, so use the system installation mode`);
     case 'unreadable':
       return unknown(
         check,
-        'it runs, and may refuse a node; its rules need root',
-        `Check as a login with sudo. ${SYSTEM_ONLY}`,
+        'it is running and may block a node; reading its rules requires root',
+        `Check again as a user with sudo. ${SYSTEM_ONLY}`,
       );
     case 'oneFile':
       return fail(
         check,
         refuses,
-        `Make \`${FAPOLICYD_RULE}\` the first rule in /etc/fapolicyd/fapolicyd.rules, and restart it. ${SYSTEM_ONLY}`,
+        `Make \`${FAPOLICYD_RULE}\` the first rule in /etc/fapolicyd/fapolicyd.rules, and restart fapolicyd. ${SYSTEM_ONLY}`,
       );
     case 'refuses': {
       const title = `Allow the programs in ${PROGRAMS}, which only root can write`;

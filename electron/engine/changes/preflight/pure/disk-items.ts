@@ -21,7 +21,7 @@ export function diskItems(probe: HostProbe, sync: DiskSync | null, limits: DiskL
 
 function kindItem({ data }: HostProbe): CheckItem {
   const check = 'disk';
-  if (data.disk === null) return unknown(check, 'not reported: no block device behind it', null);
+  if (data.disk === null) return unknown(check, 'not reported: no underlying block device', null);
   const named = [data.disk, data.model].filter((part) => part !== null).join(', ');
   // Most hypervisors report their disks as rotating, whatever they are. The check "disk sync" measures the speed.
   if (VIRTUAL_DISK.test(`${data.disk} ${data.model ?? ''}`)) return pass(check, `${named}: virtual`);
@@ -42,9 +42,13 @@ function kindItem({ data }: HostProbe): CheckItem {
 function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
   const check = 'disk sync';
   if (sync === null)
-    return unknown(check, 'not measured', 'Needs GNU dd and a writable folder; see `fio --fdatasync=1` on the host.');
+    return unknown(
+      check,
+      'not measured',
+      'The measurement needs GNU dd and a writable directory; try `fio --fdatasync=1` on the host.',
+    );
   const { good, bearable } = syncLimitsMs(limits);
-  const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} of ${sync.count}`;
+  const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} in ${sync.count} samples`;
   if (sync.p99Ms > bearable)
     return fail(
       check,
@@ -52,7 +56,11 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
       `With an election timeout of ${limits.electionTimeoutMs} ms this disk is slow enough to cause leader changes: use another disk, or longer timeouts.`,
     );
   if (sync.p99Ms > good)
-    return warn(check, `${found}; over ${formatDuration(good)}`, 'Writes will be slow: see what else uses this disk.');
+    return warn(
+      check,
+      `${found}; over ${formatDuration(good)}`,
+      'Writes will be slow: check what else uses this disk.',
+    );
   return pass(check, `${found}; the limit is ${formatDuration(good)}`);
 }
 
@@ -74,7 +82,7 @@ function smartItem({ drives, rights, data }: HostProbe): CheckItem {
     return unknown(
       check,
       why,
-      needsRoot ? null : `Try \`smartctl --scan\` on the host, and \`smartctl -a\` of what holds ${data.at}.`,
+      needsRoot ? null : `Try \`smartctl --scan\` on the host, and \`smartctl -a\` on the drive that holds ${data.at}.`,
     );
   }
   const reasons = drives.flatMap((drive) => judgeDrive(drive, null).reasons);

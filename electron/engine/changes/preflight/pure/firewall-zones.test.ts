@@ -32,7 +32,7 @@ test.for<[string, string, string]>([
   [
     'a service that was not read',
     standard('  services: own'),
-    'unknown: firewalld has rules that may concern 2380 and 2379 and could not be judged',
+    'unknown: firewalld has rules that may affect 2380 and 2379 and could not be evaluated',
   ],
   ['all of TCP', standard('  protocols: tcp'), open],
   ['source ports', standard('  source-ports: 2379-2380/tcp', ...rich(`source-${port} accept`)), shut],

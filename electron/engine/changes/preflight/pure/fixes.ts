@@ -20,7 +20,7 @@ export function lowerSwappiness(before: number): CheckFix {
 
 export const hugePagesOnRequest: CheckFix = {
   fixId: 'hugePages',
-  title: 'Huge pages only where a program asks for them (madvise)',
+  title: 'Use huge pages only when a program asks for them (madvise)',
   commands: [
     `echo 'w ${HUGE_PAGES_SWITCH} - - - - madvise' > ${HUGE_PAGES_FILE}`,
     `echo madvise > ${HUGE_PAGES_SWITCH}`,
@@ -41,7 +41,7 @@ export function startClockService(service: string): CheckFix {
 export function letLinger(user: string): CheckFix {
   return {
     fixId: 'linger',
-    title: `Let ${user} linger, so that its nodes outlive logout and reboot`,
+    title: `Enable lingering for ${user}, so that nodes survive logout and reboot`,
     commands: [`loginctl enable-linger ${quoted(user)}`, `systemctl start "user@$(id -u ${quoted(user)}).service"`],
     undo: [`loginctl disable-linger ${quoted(user)}`],
   };
@@ -62,7 +62,7 @@ export function openPorts(
   if (firewall === 'ufw')
     return {
       fixId: 'firewall',
-      title: `Let ${listed(ports)} through the firewall (ufw)`,
+      title: `Allow ${listed(ports)} through the firewall (ufw)`,
       commands: each((port) => `ufw allow ${port}/tcp comment synod`),
       undo: each((port) => `ufw delete allow ${port}/tcp`),
     };
@@ -71,7 +71,7 @@ export function openPorts(
     `${command} --permanent --${verb}-port=${port}/tcp; ${command} --${verb}-port=${port}/tcp`;
   return {
     fixId: 'firewall',
-    title: `Let ${listed(ports)} through the firewall (firewalld)`,
+    title: `Allow ${listed(ports)} through the firewall (firewalld)`,
     commands: each(both('add')),
     undo: each(both('remove')),
   };

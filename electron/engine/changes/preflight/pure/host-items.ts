@@ -44,14 +44,14 @@ export function unreachableItems(host: HostView): CheckItem[] {
   if (failure?.kind === 'keyFileUnreadable') return [unknown('reachable', 'not tried', null), failed('login')];
   if (!isReached) return [failed('reachable')];
   return [
-    pass('reachable', `${host.address} port ${host.port} answers`),
+    pass('reachable', `${host.address} port ${host.port} responds`),
     failed(state === 'authFailed' ? 'login' : 'host key'),
   ];
 }
 
 /** Results for a host that accepts the login but then does not answer. */
 export function silentItems({ address, port }: HostView, why: { message: string; nextStep: string }): CheckItem[] {
-  return [pass('reachable', `${address} port ${port} answers`), unknown('everything else', why.message, why.nextStep)];
+  return [pass('reachable', `${address} port ${port} responds`), unknown('everything else', why.message, why.nextStep)];
 }
 
 export function checkItems(input: CheckInput): CheckItem[] {
@@ -66,7 +66,7 @@ export function checkItems(input: CheckInput): CheckItem[] {
   const data =
     dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
   return [
-    pass('reachable', `${host.view.address} port ${host.view.port} answers`),
+    pass('reachable', `${host.view.address} port ${host.view.port} responds`),
     pass('login', `as ${gathered.facts.user}`),
     ...judgeFitness({ ...forNewNode(host, gathered, 'home'), data }),
     ...addressFindings(node, gathered),
@@ -94,9 +94,9 @@ function copyItems({ host, others, members }: CheckInput): CheckItem[] {
     return isSameServer ? [] : `${name} of ${cluster} (${nodeId}), which belongs on ${owner.view.name}`;
   });
   if (copies.length === 0) return [];
-  const found = `it has the keys and data of ${copies.join(', and of ')}: it is a clone, or they share a home`;
+  const found = `the host has the keys and data of ${copies.join(', and of ')}: it is a clone, or the hosts share a home directory`;
   const nextStep =
-    'On a clone, never run that node: disable the units and delete the folders that have its id in their names (in /etc/synod/nodes and /var/lib/synod, or in ~/.synod/nodes), or install the machine anew. In a shared home, delete nothing and use the system place.';
+    'On a clone, never run that node: disable the units and delete the directories that have its id in their names (in /etc/synod/nodes and /var/lib/synod, or in ~/.synod/nodes), or reinstall the machine. In a shared home directory, delete nothing and use the system installation mode.';
   return [fail('copied nodes', found, nextStep)];
 }
 
@@ -116,15 +116,15 @@ function identityItem({ host, others }: CheckInput): CheckItem {
     return isOneMachine
       ? warn(
           'machine identity',
-          `the same machine as ${sibling.view.name}, with another home`,
-          'One failure would take both: use one of them in a cluster.',
+          `the same machine as ${sibling.view.name}, with a different home directory`,
+          'One failure would take down both hosts, so use only one of them in a cluster.',
         )
       : warn(
           'machine identity',
-          `the machine id of ${sibling.view.name} too: copies of one image`,
-          'Give each its own machine id: journals and leases of addresses are told apart by it.',
+          `the same machine id as ${sibling.view.name}: the hosts are copies of one image`,
+          'Generate a separate machine id for each host, because journals and DHCP leases are identified by it.',
           newMachineId,
         );
   }
-  return pass('machine identity', machineId ?? 'no machine id; told apart by host name and home');
+  return pass('machine identity', machineId ?? 'no machine id; identified by host name and home directory');
 }

@@ -196,9 +196,9 @@ describe('judging calls', () => {
     const named = { ...link, listener: 'listening', named: { name: 'db2', bound: '127.0.1.1' } } as const;
     expect(linkItem({ ...named, call: call('refused') })).toMatchObject({
       verdict: 'fail',
-      found: 'refused; a node would listen on 127.0.1.1, which db2 means on its own host',
+      found: 'refused; a node would listen on 127.0.1.1, which db2 resolves to on its own host',
     });
-    expect(linkItem({ ...named, call: call('unresolved') }).found).toContain('name is unknown');
+    expect(linkItem({ ...named, call: call('unresolved') }).found).toContain('name cannot be resolved');
   });
 
   it('warns of a slow link to a running node, unless the heartbeat allows for it', () => {

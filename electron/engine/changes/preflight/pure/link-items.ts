@@ -31,7 +31,7 @@ export function linkItem(place: LinkContext): CheckLink {
   const excused = place.isOnlyForClients === true &&
     judged.verdict === 'fail' && {
       verdict: 'warn' as const,
-      nextStep: `Nodes work without this path, but cannot watch each other's client port. If clients cannot connect either: ${judged.nextStep}`,
+      nextStep: `Nodes work without this path, but cannot monitor each other's client port. If clients cannot connect either: ${judged.nextStep}`,
     };
   return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judged, ...excused };
 }
@@ -62,14 +62,15 @@ function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): 
     };
   return {
     verdict: 'fail',
-    found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}, which ${named.name} means on its own host`,
-    nextStep: `Check that the name has the same address on both hosts (\`getent ahosts ${named.name}\`). If it has: ${nextStep}`,
+    found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}, which ${named.name} resolves to on its own host`,
+    nextStep: `Check that the name has the same address on both hosts (\`getent ahosts ${named.name}\`). If it does: ${nextStep}`,
   };
 }
 
 /** Judges the connection without our listener, by the answer of the other system or program. */
 function withoutListener(state: CallState, why: string | null): Judgement {
-  if (isAnswered(state)) return { verdict: 'pass', found: 'reached; another program has the port now', nextStep: null };
+  if (isAnswered(state))
+    return { verdict: 'pass', found: 'reached; another program is using the port', nextStep: null };
   if (state === 'refused')
     return {
       verdict: 'unknown',
@@ -93,12 +94,12 @@ function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nex
       return { found: 'rejected by a firewall, although this check is listening there', nextStep: open };
     case 'unresolved':
       return {
-        found: "the other host's name is unknown there",
+        found: "the other host's name cannot be resolved",
         nextStep: 'Add the name to DNS or to /etc/hosts, or change the address of that host to an IP address.',
       };
     case 'other':
       return {
-        found: 'a different program answers',
+        found: 'a different program responds',
         nextStep: 'Check that the address leads to that host, and to the same port there.',
       };
     default:

@@ -15,7 +15,7 @@ const COMFORTABLE_MEMORY_BYTES = 1024 * MIB;
 const NEEDED_OPEN_FILES = 4096;
 /** Highest recommended value. The kernel's default is 60. */
 const LOW_SWAPPINESS = 10;
-const TOGETHER = 'Checking several hosts together shows whether they reach each other.';
+const TOGETHER = 'Check several hosts together to test whether they can reach each other.';
 
 /** Where a node would listen. */
 export interface NodePorts {
@@ -43,7 +43,11 @@ function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): 
   if (cpuCount === null) return unknown('processor', 'not reported', null);
   const found = `${cpuCount} core${cpuCount === 1 ? '' : 's'}, load ${load1 ?? 'not reported'}${where}`;
   if (cpuCount < 2)
-    return warn('processor', found, 'Two cores keep the log and the network from waiting for each other.');
+    return warn(
+      'processor',
+      found,
+      'Use at least two cores, so that log writes and network traffic do not delay each other.',
+    );
   if (load1 !== null && load1 > cpuCount * 2)
     return warn('processor', found, 'The host is busy: check what is running there.');
   return pass('processor', found);
@@ -54,7 +58,11 @@ function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostPr
   const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
   const found = `${formatBytes(memoryAvailableBytes)}${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
-    return fail('memory', found, `A node needs ${formatBytes(NEEDED_MEMORY_BYTES)}: free some, or use another host.`);
+    return fail(
+      'memory',
+      found,
+      `A node needs ${formatBytes(NEEDED_MEMORY_BYTES)}: free up memory, or use another host.`,
+    );
   if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
     return warn('memory', found, 'Enough only for a small data set: keys are kept in memory.');
   return pass('memory', found);
@@ -65,7 +73,7 @@ function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
   const { corrected, uncorrected } = memoryErrors;
   const found = `${corrected} corrected, ${uncorrected} uncorrected since boot`;
   if (uncorrected > 0) return fail('memory errors', found, 'Replace the memory module before you run a node here.');
-  if (corrected > 0) return warn('memory errors', found, 'See which module it is (`edac-util -v`), and watch it.');
+  if (corrected > 0) return warn('memory errors', found, 'Identify the module (`edac-util -v`), and monitor it.');
   return pass('memory errors', found);
 }
 
@@ -74,12 +82,12 @@ function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
   if (swapBytes === 0) return pass('swap', 'none');
   const found = `${formatBytes(swapBytes)}, swappiness ${swappiness ?? 'not reported'}`;
   if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return pass('swap', found);
-  const why = 'A node that is swapped out answers too late to lead.';
+  const why = 'A node that is swapped out responds too slowly to be the leader.';
   return warn('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));
 }
 
 function hugePagesItem({ hugePages }: HostProbe): CheckItem {
-  if (hugePages === null) return pass('huge pages', 'the kernel has none');
+  if (hugePages === null) return pass('huge pages', 'not supported by the kernel');
   if (hugePages !== 'always') return pass('huge pages', hugePages);
   return warn(
     'huge pages',
@@ -91,22 +99,22 @@ function hugePagesItem({ hugePages }: HostProbe): CheckItem {
 
 function openFilesItem({ openFiles }: HostProbe): CheckItem {
   if (openFiles === null) return unknown('open files', 'not reported', null);
-  const found = openFiles === Number.POSITIVE_INFINITY ? 'no limit' : `at most ${openFiles} for this login`;
+  const found = openFiles === Number.POSITIVE_INFINITY ? 'no limit' : `at most ${openFiles} for this user`;
   return openFiles < NEEDED_OPEN_FILES
     ? warn(
         'open files',
         found,
-        `Raise the login's hard limit to ${NEEDED_OPEN_FILES} (/etc/security/limits.d); a system unit sets its own limit.`,
+        `Raise the user's hard limit to ${NEEDED_OPEN_FILES} (/etc/security/limits.d); a system unit sets its own limit.`,
       )
     : pass('open files', found);
 }
 
 const sayRights: Readonly<Record<HostProbe['rights'], (user: string) => string>> = {
   root: () => 'root',
-  sudo: (user) => `${user} may become root with sudo`,
-  password: (user) => `${user} may become root with sudo and a password`,
+  sudo: (user) => `${user} can become root with sudo`,
+  password: (user) => `${user} can become root with sudo and a password`,
   none: (user) =>
-    `${user} is an ordinary login: nodes are installed in its home folder, and faults are injected inside the node`,
+    `${user} is an unprivileged user: nodes are installed in its home directory, and faults are injected inside the node`,
 };
 
 function rightsItem({ rights }: HostProbe, user: string): CheckItem {
@@ -122,7 +130,7 @@ export function firewallItem({ firewall, rights }: HostProbe, node: NodePorts): 
       return unknown(
         check,
         `${firewall.service} is running; its rules could not be read`,
-        'Check as a login with sudo.',
+        'Check again as a user with sudo.',
       );
     const allowed = firewall.ports;
     const shut = ports.filter((port) => !allowed.some((one) => allows(one, port)));
@@ -137,7 +145,7 @@ export function firewallItem({ firewall, rights }: HostProbe, node: NodePorts): 
       return warn(
         check,
         'custom rules drop all traffic that they do not explicitly allow',
-        `Let the other hosts reach ${listed(ports)}. ${TOGETHER}`,
+        `Allow the other hosts to reach ${listed(ports)}. ${TOGETHER}`,
       );
     case 'partly':
       return unknown(check, 'custom rules drop some incoming traffic', TOGETHER);
@@ -161,7 +169,7 @@ function firewalldItem(firewalld: Firewalld, { address, clientAddress = address,
   // A fix is for one zone. If the other port is shut in another, the next check shows it.
   const zone = (denied ?? shut[0])?.zone ?? zoneFor(firewalld, address);
   if (denied !== undefined) {
-    const nextStep = `Remove that rule from the zone ${zone}, or allow the port by a rich rule with a lower priority number.`;
+    const nextStep = `Remove that rule from the zone ${zone}, or allow the port with a rich rule with a lower priority number.`;
     return warn(check, `firewalld denies ${denied.port}: ${denied.deniedBy}`, nextStep);
   }
   if (shut.length > 0) {
@@ -171,7 +179,7 @@ function firewalldItem(firewalld: Firewalld, { address, clientAddress = address,
   }
   const unsure = passages.filter(({ forOthers }) => forOthers === 'unknown').map(({ port }) => port);
   if (unsure.length > 0)
-    return unknown(check, `firewalld has rules that may concern ${listed(unsure)} and could not be judged`, TOGETHER);
+    return unknown(check, `firewalld has rules that may affect ${listed(unsure)} and could not be evaluated`, TOGETHER);
   const bySenders = Map.groupBy(passages, ({ only, except }) => {
     if (only.length > 0) return ` only from ${listed([...new Set(only)])}`;
     return except.length > 0 ? ` except from ${listed([...new Set(except)])}` : '';
