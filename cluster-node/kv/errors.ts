@@ -64,7 +64,7 @@ export const etcdErrors = {
   timeoutLeaderLost: failure(grpcCode.unavailable, 'request timed out, possibly due to previous leader failure'),
   timeoutConnectionLost: failure(grpcCode.unavailable, 'request timed out, possibly due to connection lost'),
   /** Not etcd's. Its clients treat "too many requests" as fatal; after this error they continue with another node. */
-  noRoom: failure(grpcCode.unavailable, 'no room for more of what this client says or is told'),
+  noRoom: failure(grpcCode.unavailable, 'this client has no buffer space left for requests and responses'),
   stopped: failure(grpcCode.unavailable, 'server stopped'),
 } as const;
 
@@ -90,7 +90,7 @@ export const authErrors = {
   },
   passwordTooLong: { code: grpcCode.unknown, message: 'bcrypt: password length exceeds 72 bytes' },
   // etcd does not have the following limits.
-  notAHash: failure(grpcCode.invalidArgument, 'hashedPassword is no bcrypt hash of cost 4 to 15 in base64'),
+  notAHash: failure(grpcCode.invalidArgument, 'hashedPassword is not a bcrypt hash of cost 4 to 15 in base64'),
   nameTooLong: failure(grpcCode.invalidArgument, 'user name is longer than 1024 bytes'),
   full: failure(grpcCode.resourceExhausted, 'users and roles take more than 8 MiB; delete some first'),
 } as const;

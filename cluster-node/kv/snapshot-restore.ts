@@ -111,7 +111,7 @@ class Builder {
         this.neededBytes += length;
         break;
       }
-      if (this.#isEnded) this.#refuse('a record stands behind the end', at);
+      if (this.#isEnded) this.#refuse('a record follows the end marker', at);
       if (kind === recordKind.end) {
         this.#crc = crc32(bytes.subarray(summed, at), this.#crc);
         summed = at;
@@ -133,7 +133,7 @@ class Builder {
 
   finish(leftOver: number): Slot {
     if (!this.#isEnded) this.#refuse('the stream is cut short', leftOver);
-    if (leftOver > 0) this.#refuse(`${leftOver} bytes stand behind the end`, 0);
+    if (leftOver > 0) this.#refuse(`${leftOver} bytes follow the end marker`, 0);
     return this.#slot;
   }
 
@@ -165,7 +165,7 @@ class Builder {
       case recordKind.end:
         return this.#end(payload);
       default:
-        return `${kind} is no kind of record`;
+        return `${kind} is not a known record type`;
     }
   }
 
@@ -233,7 +233,7 @@ class Builder {
     const ttl = u64(payload, 8);
     const renewedAt = u64(payload, 16);
     if (Number.isNaN(ttl) || !(renewedAt >= 1 && renewedAt <= this.#slot)) return 'a lease contradicts itself';
-    if (id === 0n || leases.get(id) !== undefined) return 'a lease has no id, or that of another one';
+    if (id === 0n || leases.get(id) !== undefined) return 'a lease ID is missing or duplicated';
     leases.grant({ id, ttl, renewedAt });
     return null;
   }
@@ -276,7 +276,7 @@ class Builder {
     if (!(fields.revision > 1 && (fields.revision <= limit || isUndone))) return 'versions are out of order';
     if (newer !== null && newer.revision <= this.#compactedUpTo) return 'a version should have been compacted';
     if (newer === null && fields.lease !== 0n && store.leases.get(fields.lease) === undefined)
-      return 'a key hangs on a lease that is not there';
+      return 'a key is attached to a lease that does not exist';
     if (fields.version === 0 && fields.revision < this.#compactedUpTo) return 'a deletion should have been compacted';
     if (newer !== null && newer.version > 0 && !follows(newer, fields))
       return 'a version does not follow from the one before';

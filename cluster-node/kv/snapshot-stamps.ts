@@ -51,7 +51,7 @@ export class StampReader {
   }
 
   take(kind: number, payload: Buffer): string | null {
-    if (this.isWhole) return 'stamps stand behind their end';
+    if (this.isWhole) return 'stamps follow their end marker';
     if (kind === recordKind.stamps) return this.#addStamps(payload);
     if (kind === recordKind.clock) return this.#end(payload);
     return this.#authors.push(payload.toString('latin1')) > MAX_STAMPS_PER_RECORD ? 'too many authors' : null;

@@ -55,7 +55,7 @@ export function exitForDisk(dataDir: string, error: unknown): Exit {
   const what = `reading or writing the log in ${dataDir} failed`;
   const once = {
     code: nodeExitCodes.diskFailed,
-    text: `${what}; what is on disk is unknown until the node has read it again`,
+    text: `${what}; the state on disk is unknown until the node has read the log again`,
   };
   try {
     // An injected failure must not count against the real disk.
@@ -68,15 +68,18 @@ export function exitForDisk(dataDir: string, error: unknown): Exit {
   return {
     code: nodeExitCodes.diskStoodDown,
     text:
-      `${what}, not for the first time: the node stands down because its disk cannot be trusted. Look at the disk (dmesg, ` +
-      'smartctl) and start the node again by hand, or replace it.',
+      `${what}, not for the first time: the node stays down because its disk cannot be trusted. Check the disk (dmesg, ` +
+      'smartctl) and start the node again manually, or replace it.',
   };
 }
 
 /** null: the error is not one that says nothing against the data. */
 function passingExit(dataDir: string, error: unknown): Exit | null {
   if (isNoSpace(error))
-    return { code: nodeExitCodes.diskFull, text: `no space left in ${dataDir}; free some and start the node again` };
+    return {
+      code: nodeExitCodes.diskFull,
+      text: `no space left in ${dataDir}; free some space and start the node again`,
+    };
   if (isOutOfDescriptors(error))
     return {
       code: nodeExitCodes.outOfDescriptors,
@@ -90,7 +93,7 @@ function passingExit(dataDir: string, error: unknown): Exit | null {
   if (!isReadOnly(error)) return null;
   return {
     code: nodeExitCodes.diskReadOnly,
-    text: `the file system of ${dataDir} is read-only; look at dmesg, check it (fsck) and mount it for writing`,
+    text: `the file system of ${dataDir} is read-only; see dmesg, check the file system (fsck) and mount it read-write`,
   };
 }
 

@@ -32,7 +32,7 @@ export async function runNode(configPath: string): Promise<number> {
   const logger = createLogger();
   // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.
   process.removeAllListeners('warning').on('warning', (err) => {
-    if (err.name !== 'ExperimentalWarning') logger.warn({ err }, 'a warning of the runtime');
+    if (err.name !== 'ExperimentalWarning') logger.warn({ err }, 'runtime warning');
   });
   let loaded: LoadedConfig;
   try {
@@ -55,14 +55,16 @@ export async function runNode(configPath: string): Promise<number> {
   };
   const endWith = ({ code, text }: Exit, error: unknown) => end(code, error, text);
   handleViolations((error) => endWith(exitForViolation(error), error));
-  process.on('uncaughtException', (error) => end(nodeExitCodes.crashed, error, 'a bug: the node stops to be safe'));
+  process.on('uncaughtException', (error) =>
+    end(nodeExitCodes.crashed, error, 'the node hit a bug and is stopping as a precaution'),
+  );
   const stopAsked = new Promise<string>((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => resolve(signal));
   });
   process.on('SIGHUP', () => undefined);
   nodeLogger.info({ version: VERSION, pid: process.pid, cluster: config.clusterName }, 'starting');
   const serviceManager = serviceManagerOf(process.env, nodeLogger);
-  let doing = 'it starts';
+  let doing = 'it is initializing';
   serviceManager.starting(() => doing);
   const downtime = new Downtime({
     notePath: downtimePathOf(loaded.birthPath),
@@ -88,7 +90,8 @@ export async function runNode(configPath: string): Promise<number> {
         });
       return endWith(exit, error);
     },
-    onStateDiverged: (reason: string) => end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds it`),
+    onStateDiverged: (reason: string) =>
+      end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds the state`),
     onSuperseded: (error: Error) => end(nodeExitCodes.superseded, null, error.message),
     onEntryDamaged: (error: Error) =>
       end(nodeExitCodes.entryDamaged, error, `${error.message}; starting again repairs it from the peers`),

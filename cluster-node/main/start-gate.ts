@@ -26,7 +26,7 @@ export function startGate(parts: NodeParts, { links, loop, port }: LaterParts) {
     onChange: () => gate.look(),
     // Nobody may read a state that is known to be wrong.
     onDiverged: (text) => {
-      eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it stops and builds its state again` }));
+      eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it will stop and rebuild its state` }));
       port().isStopping = true;
       pending.stop();
       loop().stop();

@@ -114,7 +114,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
     doing = text;
     hooks.onProgress(text);
   };
-  progress('it reads its data folder');
+  progress('it is reading its data directory');
   const admin = createAdminServer({
     socketPath: loaded.adminSocket,
     doing: () => ({ text: doing, work: meters.work.current }),
@@ -172,7 +172,7 @@ function followCertificates({ certificates }: LoadedConfig, { alarms, logger }: 
       alarms.clear({ kind, text: 'its certificate files are usable again' });
     },
     onUnusable: (reason) =>
-      alarms.raise({ kind, text: `it could not start again, so renew its certificates: ${reason}` }),
+      alarms.raise({ kind, text: `it would fail to restart, so renew its certificates: ${reason}` }),
   });
 }
 
@@ -205,13 +205,13 @@ async function prepare(
   const store = await openSnapshotStore({ dataDir, clusterId, onSynced });
   diskEvents.on('stalled', (_, error) => {
     if (isNoSpace(error))
-      store.makeRoom().catch((cause: unknown) => logger.error({ err: cause }, 'no room could be made'));
+      store.makeRoom().catch((cause: unknown) => logger.error({ err: cause }, 'could not free disk space'));
   });
   const audit = new StateAudit(self.memberSlot);
   const { incarnation } = storage.superblock;
   const hello = helloOf(self, { clusterId, incarnation, log: storage });
   const disks = await KnownDisks.open(dataDir, (error) =>
-    logger.error({ err: error }, 'the note of the others’ disks is in trouble'),
+    logger.error({ err: error }, 'cannot read or write the record of peer disks'),
   );
   const { work } = first.meters;
   const trimmer = new LogTrimmer(storage, config.snapshotRule);

@@ -37,7 +37,7 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
     works: (isStop) => works(running, isStop).catch(() => false),
     leader: () => loop.status().believedLeader,
     stepDown: () => {
-      eventLog.record({ kind: 'handingOver', text: 'hands leadership over: its host is in maintenance' });
+      eventLog.record({ kind: 'handingOver', text: 'is transferring leadership: its host is in maintenance' });
       void running.stepDown();
     },
     newId: randomUUID,

@@ -24,7 +24,7 @@ export async function readBirth(path: string): Promise<Birth | null> {
     return birthSchema.parse(JSON.parse(text));
   } catch (cause) {
     throw new DataDamagedError(
-      `${path} should say when this node first ran but cannot be read; replace the node: ${WHEN_REPLACED}`,
+      `${path} records when this node first ran, but cannot be read; replace the node: ${WHEN_REPLACED}`,
       {
         cause,
       },
@@ -44,9 +44,9 @@ export function writeBirth(path: string, { nodeId, incarnation, createdAtUnixMs 
 export function checkBirth(birth: Birth, dataDir: string, found: Superblock | null): void {
   if (found?.incarnation === birth.incarnation) return;
   const when = new Date(birth.bornAtUnixMs).toISOString();
-  const what = found === null ? 'has no superblock' : 'holds the data of another start';
+  const what = found === null ? 'has no superblock' : 'holds data from a different incarnation';
   throw new DataDamagedError(
-    `node ${birth.nodeId} has run since ${when}, but ${dataDir} ${what}: what it promised is lost and it must not vote. ` +
-      `Put the data folder back if it was moved (never an older copy of it); else replace the node: ${WHEN_REPLACED}.`,
+    `node ${birth.nodeId} has run since ${when}, but ${dataDir} ${what}: its Paxos promises are lost and it must not vote. ` +
+      `Put the data directory back if it was moved (never an older copy of it); otherwise replace the node: ${WHEN_REPLACED}.`,
   );
 }

@@ -148,7 +148,9 @@ test('after a clean stop a log that lost its end refuses the start, however it l
   ];
   for (const [what, bytes] of damages) {
     writeFileSync(path, bytes);
-    await expect(open(dataDir), what).rejects.toThrow(/has lost what this node promised: record \d+ was on disk once/);
+    await expect(open(dataDir), what).rejects.toThrow(
+      /has lost this node's Paxos promises: record \d+ was on disk once/,
+    );
   }
   writeFileSync(path, whole);
   await (await open(dataDir)).storage.close();

@@ -1,7 +1,7 @@
 /** Why a node's data folder cannot be used. Each says what to do next, because an operator reads it in the node's log. */
 
 /** Follows "replace the node". */
-export const WHEN_REPLACED = 'the other nodes have its data, and the new one may be on this host';
+export const WHEN_REPLACED = 'the other nodes have its data, and the new node can use the same host';
 
 /** Data that was synced once fails its check. Continuing without it could break promises. */
 export class DataDamagedError extends Error {

@@ -26,7 +26,7 @@ test.for([
   'snapshots/writing.tmp',
 ])('%s must be a file', (name) => {
   mkdirSync(at(name), { recursive: true });
-  expect(check).toThrow(`${at(name)} is a folder where a file should be`);
+  expect(check).toThrow(`${at(name)} is a directory where a file should be`);
   rmSync(at(name), { recursive: true });
   writeFileSync(at(name), '');
   expect(check).not.toThrow();
@@ -35,7 +35,7 @@ test.for([
 test.for(['log', 'snapshots', '.'])('%s must be a directory', (name) => {
   rmSync(at(name), { recursive: true, force: true });
   writeFileSync(at(name), '');
-  expect(() => checkKinds(root)).toThrow('is a file where a folder should be');
+  expect(() => checkKinds(root)).toThrow('is a file where a directory should be');
 });
 
 test('unknown names and vanished files are ignored', () => {

@@ -80,7 +80,7 @@ export function checkKind(path: string, expected: 'file' | 'folder'): void {
   if (found === null) return;
   if (expected === 'file' ? !found.isFile() : !found.isDirectory())
     throw new DataMismatchError(
-      `${path} is a ${kindOf(found)} where a ${expected} should be, and no node created it. Move it away, put the ${expected} ` +
+      `${path} is a ${kindOf(found)} where a ${expected === 'file' ? 'file' : 'directory'} should be, and no node created it. Move it away, put the original ` +
         'back if there was one, and start the node again.',
     );
 }
@@ -116,7 +116,7 @@ function statOf(path: string): Stats | null {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     if (isMissing && lstatSync(path, { throwIfNoEntry: false }) === undefined) return null;
     throw new DataMismatchError(
-      `${path} cannot be looked at, perhaps a link that leads nowhere: ${(cause as Error).message}. Fix its target, or ` +
+      `${path} cannot be accessed and may be a broken link: ${(cause as Error).message}. Fix its target, or ` +
         'move the link away, and start the node again.',
       { cause },
     );
@@ -124,7 +124,7 @@ function statOf(path: string): Stats | null {
 }
 
 function kindOf(found: Stats): string {
-  if (found.isDirectory()) return 'folder';
+  if (found.isDirectory()) return 'directory';
   if (found.isFile()) return 'file';
   if (found.isFIFO()) return 'pipe';
   return found.isSocket() ? 'socket' : 'device';

@@ -89,11 +89,11 @@ test('a file that cannot be read is never taken for a missing one', async () => 
   void failOnce('readdir', 'log', 'EIO');
   await expect(segmentsIn(root)).rejects.toThrow('EIO');
   rmSync(at('log'), { recursive: true });
-  await expect(openSmall(root)).rejects.toThrow('promised: the log is gone. The node');
+  await expect(openSmall(root)).rejects.toThrow('promises: the log is gone. The node');
   rmSync(at('synced'));
-  await expect(openSmall(root)).rejects.toThrow('synced is gone');
+  await expect(openSmall(root)).rejects.toThrow('synced is missing');
   mkdirSync(at('synced'));
-  await expect(openSmall(root)).rejects.toThrow('is a folder where');
+  await expect(openSmall(root)).rejects.toThrow('is a directory where');
 });
 
 test('a file in the place of the data directory, and a damaged birth note, are refused', async () => {

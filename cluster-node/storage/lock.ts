@@ -12,7 +12,7 @@ export function lockDataFolder(dataDir: string): FileLock {
   const lock = takeLock(join(dataDir, 'lock'));
   if (lock === null)
     throw new DataLockedError(
-      `${dataDir} is in use by another process (${ownerOf(ownerFile)}); stop that one first, two must never share a log`,
+      `${dataDir} is in use by another process (${ownerOf(ownerFile)}); stop that process first, because two nodes must never share a log`,
     );
   writeFileSync(ownerFile, `pid ${process.pid}`, { mode: 0o600 });
   return lock;
@@ -28,7 +28,7 @@ function takeLock(path: string): FileLock | null {
       throw cause;
     }
     throw new DataMismatchError(
-      `${path} is not the empty file that a node locks, but something else. Move it away and start the node again.`,
+      `${path} is not the empty lock file that the node expects. Move it away and start the node again.`,
       { cause },
     );
   }

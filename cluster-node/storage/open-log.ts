@@ -44,8 +44,8 @@ async function readMark(dataDir: string, salt: number): Promise<Mark> {
   const mark = file && decodeMark(file, salt);
   if (mark !== null) return mark;
   throw new DataDamagedError(
-    `${path} ${file === null ? 'is gone' : 'does not check'}: it says how far the log reached, and without it lost promises ` +
-      `cannot be told from none. Replace the node: ${WHEN_REPLACED}.`,
+    `${path} ${file === null ? 'is missing' : 'is damaged'}: it records how far the log reached, and without it lost promises ` +
+      `cannot be detected. Replace the node: ${WHEN_REPLACED}.`,
   );
 }
 
@@ -61,8 +61,8 @@ function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDama
   const places = damages.slice(0, 3).map(({ file, offset, kind }) => `${file}, offset ${offset}: ${kind}`);
   const where = places.length > 0 ? ` (${places.join('; ')})` : '';
   return new DataDamagedError(
-    `${dataDir} has lost what this node promised: ${amnesia}${where}. The node stays down so that it breaks no promise; ` +
-      `replace it, ${WHEN_REPLACED}. \`synod-node inspect\` shows what is damaged.`,
+    `${dataDir} has lost this node's Paxos promises: ${amnesia}${where}. The node stays down so that it breaks no promise; ` +
+      `replace it: ${WHEN_REPLACED}. \`synod-node inspect\` shows what is damaged.`,
   );
 }
 

@@ -119,8 +119,8 @@ test('making room deletes partial files and ends a fetch, but keeps snapshots', 
   await store.makeRoom();
   await store.makeRoom();
   await expect(building).rejects.toThrow('the transfer has ended');
-  await expect(incoming.append(0, [file])).rejects.toThrow('because the log needs the room');
-  await expect(store.accept(incoming, building)).rejects.toThrow('because the log needs the room');
+  await expect(incoming.append(0, [file])).rejects.toThrow('because the log needs the disk space');
+  await expect(store.accept(incoming, building)).rejects.toThrow('because the log needs the disk space');
 });
 
 test('a short write of fetched bytes is completed, or undone if that fails', async () => {

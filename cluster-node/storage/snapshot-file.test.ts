@@ -50,11 +50,11 @@ test('every changed, missing or extra byte is found', async () => {
     await expect(verify(file.subarray(0, at)), `${at} bytes`).rejects.toThrow(DataDamagedError);
   }
   for (const [damaged, text] of [
-    [file.with(0, 0), 'does not begin'],
+    [file.with(0, 0), 'does not start'],
     [file.with(8, 9), 'has format 9'],
     [file.with(HEADER_BYTES + 8, 0), 'chunk 0 at byte 39'],
     [file.subarray(0, HEADER_BYTES + 2), 'ends at byte 41'],
-    [file.with(file.length - 2, 0), 'trailer does not check'],
+    [file.with(file.length - 2, 0), 'trailer is damaged'],
     [Buffer.concat([file, Buffer.of(0)]), 'does not end where'],
   ] as const)
     await expect(verify(damaged)).rejects.toThrow(text);

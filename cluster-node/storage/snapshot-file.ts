@@ -170,7 +170,7 @@ export async function* readSnapshotFile(
       const chunk = present.subarray(CHUNK_HEADER_BYTES, CHUNK_HEADER_BYTES + length);
       const isChanged = !options.skipsContent && crc32(chunk, index) !== present.readUInt32LE(4);
       if (length > CHUNK_BYTES || chunk.length < length || isChanged)
-        throw damaged(path, `chunk ${index} at byte ${offset} does not check`);
+        throw damaged(path, `chunk ${index} at byte ${offset} is damaged`);
       hash?.update(chunk);
       machineBytes += length;
       offset += CHUNK_HEADER_BYTES + length;
@@ -268,7 +268,7 @@ export async function buildFromSnapshotFile<T>(
 
 function checkTrailer(path: string, bytes: Buffer, read: { machineBytes: number; sha256: Buffer | undefined }): void {
   if (bytes.length !== TRAILER_BYTES) throw damaged(path, 'it does not end where its trailer does');
-  if (crc32(bytes.subarray(8)) !== bytes.readUInt32LE(4)) throw damaged(path, 'its trailer does not check');
+  if (crc32(bytes.subarray(8)) !== bytes.readUInt32LE(4)) throw damaged(path, 'its trailer is damaged');
   if (readSafeInteger(bytes, 8) !== read.machineBytes) throw damaged(path, 'its content is not what was written');
   if (read.sha256?.equals(bytes.subarray(16)) === false)
     throw new SnapshotDigestError(`the snapshot ${path} cannot be used: its content is not what was written`);
@@ -277,14 +277,15 @@ function checkTrailer(path: string, bytes: Buffer, read: { machineBytes: number;
 async function readHeader(handle: FileHandle, path: string): Promise<{ header: SnapshotHeader; bytes: number }> {
   const preamble = Buffer.alloc(PREAMBLE_BYTES);
   await readFully(handle, preamble, 0);
-  if (!preamble.subarray(0, MAGIC.length).equals(MAGIC)) throw damaged(path, 'it does not begin as a snapshot');
+  if (!preamble.subarray(0, MAGIC.length).equals(MAGIC))
+    throw damaged(path, 'it does not start with a snapshot header');
   const format = preamble.readUInt32LE(8);
   const length = preamble.readUInt32LE(12);
   if (format !== SNAPSHOT_FILE_FORMAT) throw damaged(path, `it has format ${format}, not ${SNAPSHOT_FILE_FORMAT}`);
-  if (length > MAX_HEADER_BYTES) throw damaged(path, 'its header does not check');
+  if (length > MAX_HEADER_BYTES) throw damaged(path, 'its header is damaged');
   const body = Buffer.alloc(length);
   await readFully(handle, body, PREAMBLE_BYTES);
-  if (headerCrc(preamble, body) !== preamble.readUInt32LE(16)) throw damaged(path, 'its header does not check');
+  if (headerCrc(preamble, body) !== preamble.readUInt32LE(16)) throw damaged(path, 'its header is damaged');
   return { header: parseHeader(path, body), bytes: PREAMBLE_BYTES + length };
 }
 

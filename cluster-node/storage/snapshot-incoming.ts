@@ -16,7 +16,7 @@ export interface OfferedSnapshot {
 /** Unsynced data stays in the page cache, where too much of it could delay the log's sync. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 
-export const LOG_NEEDS_ROOM = 'the log needs the room; free some space';
+export const LOG_NEEDS_ROOM = 'the log needs the disk space; free some space';
 
 export class IncomingSnapshot {
   readonly offered: OfferedSnapshot;

@@ -261,7 +261,7 @@ export class SnapshotStore {
     if (free < needed) {
       await incoming.abandon(LOG_NEEDS_ROOM);
       throw new SnapshotFailedError(
-        `the snapshot of slot ${slot} needs ${needed} bytes beside the log, and ${this.#folder} has ${free}; free some space`,
+        `the snapshot of slot ${slot} needs ${needed} bytes in addition to the log, and ${this.#folder} has ${free}; free some space`,
       );
     }
     return incoming;

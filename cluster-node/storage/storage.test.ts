@@ -34,14 +34,14 @@ test('a node that has run takes no emptied or other data folder for a first star
   await first.write({ kind: 'promised', ballot: 1025 });
   await first.storage.close();
   renameSync(dataDir, join(root, 'away'));
-  await expect(open(dataDir)).rejects.toThrow(/has run since 2.*data has no superblock: what it promised is lost/);
+  await expect(open(dataDir)).rejects.toThrow(/has run since 2.*data has no superblock: its Paxos promises are lost/);
   mkdirSync(join(dataDir, 'log'), { recursive: true });
   await expect(open(dataDir)).rejects.toThrow(DataDamagedError);
   const birth = readFileSync(join(root, 'data-born.json'));
   rmSync(join(root, 'data-born.json'));
   await (await open(dataDir)).storage.close();
   writeFileSync(join(root, 'data-born.json'), birth);
-  await expect(open(dataDir)).rejects.toThrow(/holds the data of another start/);
+  await expect(open(dataDir)).rejects.toThrow(/holds data from a different incarnation/);
   rmSync(dataDir, { recursive: true });
   renameSync(join(root, 'away'), dataDir);
   // A first start that was cut off before the note: it is written now.
@@ -148,7 +148,7 @@ test('the mark follows the log without a stop, survives one bad slot, and is mis
   expect(again.storage.recovered.accepted).toHaveLength(1);
   await again.storage.close();
   writeFileSync(path, Buffer.alloc(8192));
-  await expect(open(dataDir)).rejects.toThrow(/synced does not check/);
+  await expect(open(dataDir)).rejects.toThrow(/synced is damaged/);
   rmSync(path);
   await expect(open(dataDir)).rejects.toThrow(DataDamagedError);
 });
@@ -202,7 +202,7 @@ test('a folder of another format is refused and left alone, and the refusal says
   await first.storage.close();
   await writeSuperblock(join(dataDir, 'superblock'), { ...superblock, formatVersion: 1 as 2 });
   const refused =
-    /format 1, and this version of Synod reads format 2 .*Run the version .* that wrote it, or replace the node/;
+    /format 1, and this version of Synod reads only format 2; .*Run the version .* that wrote it, or replace the node/;
   await expect(open(dataDir)).rejects.toThrow(refused);
 });
 

@@ -58,8 +58,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   await mkdir(dataDir, { recursive: true, mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST' && error.code !== 'ENOTDIR') throw error;
     throw new DataMismatchError(
-      `the data folder ${dataDir} cannot be made because a file is in its place or above it (${error.message}). Move the file away, or ` +
-        'put another dataDir into the configuration, and start the node again.',
+      `the data directory ${dataDir} cannot be created because that path or a parent is a file (${error.message}). Move the file away, or ` +
+        'set another dataDir in the configuration, and start the node again.',
       { cause: error },
     );
   });

@@ -92,11 +92,11 @@ function parse(path: string, text: string): Superblock {
   const format = z.object({ formatVersion: z.number() }).safeParse(found).data?.formatVersion;
   if (format === STORAGE_FORMAT)
     throw new DataMismatchError(
-      `${path} is not one that this version of Synod writes: ${parsed.error.message}. Replace the node: ${WHEN_REPLACED}.`,
+      `${path} is not in a format that this version of Synod writes: ${parsed.error.message}. Replace the node: ${WHEN_REPLACED}.`,
       { cause: parsed.error },
     );
   throw new DataMismatchError(
-    `${path}: the data folder has format ${format ?? 'unknown'}, and this version of Synod reads format ${STORAGE_FORMAT} alone; nothing ` +
+    `${path}: the data directory has format ${format ?? 'unknown'}, and this version of Synod reads only format ${STORAGE_FORMAT}; nothing ` +
       `was changed. Run the version of Synod that wrote it, or replace the node: ${WHEN_REPLACED}.`,
   );
 }

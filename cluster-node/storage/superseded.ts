@@ -14,7 +14,7 @@ export class SupersededError extends Error {
   constructor(generationId: string) {
     super(
       `a recovery or restore has superseded this node's data, in favour of generation ${parseGenerationId(generationId).number}. ` +
-        "This node stands down and keeps its data. The cluster's status says what to do with it.",
+        "This node stays down and keeps its data. The cluster's status says what to do with it.",
     );
   }
 }

@@ -80,9 +80,10 @@ export class DriveWatch {
   }
 
   #whyUnknown(): string | null {
-    if (this.#parts.source === null) return 'only root can read SMART, and only the system place has a timer for that';
-    if (this.#isStale) return `there was no reading for more than ${formatDuration(DRIVES_FRESH_MS)}`;
-    if (this.#reading === null) return 'there was no reading yet';
+    if (this.#parts.source === null)
+      return 'only root can read SMART data, and only the system installation mode reads it on a timer';
+    if (this.#isStale) return `SMART data has not been read for more than ${formatDuration(DRIVES_FRESH_MS)}`;
+    if (this.#reading === null) return 'SMART data has not been read yet';
     const unread = this.#reading.found.find(({ unknown }) => unknown !== null);
     return this.#reading.unknown ?? (unread ? `${unread.device}: ${unread.unknown}` : null);
   }

@@ -32,7 +32,8 @@ export async function readCounters(
   return {
     memory: {
       found: memory,
-      unknown: memory.length === 0 ? 'the kernel counts no memory errors (no ECC memory, or no EDAC driver)' : null,
+      unknown:
+        memory.length === 0 ? 'the kernel does not track memory errors (no ECC memory, or no EDAC driver)' : null,
     },
     raids: {
       found: raids ?? [],

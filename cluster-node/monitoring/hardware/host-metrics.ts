@@ -38,11 +38,15 @@ function putFindings(
 
 function putKernel(text: Exposition, { hardware: { raids, memory, temperatures }, space }: HostWatch): void {
   text.gauge('synod_data_disk_size_bytes', 'Size of the file system with the data.', space?.totalBytes ?? null);
-  text.gauge('synod_data_disk_free_bytes', 'Space that the node may still use there.', space?.freeBytes ?? null);
+  text.gauge(
+    'synod_data_disk_free_bytes',
+    'Space available to the node on the data file system.',
+    space?.freeBytes ?? null,
+  );
   const missing = raids.found.map(
     ({ name, disks, working }): Row => [{ array: name }, disks === null || working === null ? null : disks - working],
   );
-  put(text, ['synod_raid_missing_disks', 'Disks that a software RAID lacks.'], missing);
+  put(text, ['synod_raid_missing_disks', 'Disks missing from a software RAID array.'], missing);
   text.samples(
     { name: 'synod_memory_errors_total', help: 'Memory errors since the host booted.', type: 'counter' },
     memory.found.flatMap((one) =>
@@ -75,7 +79,7 @@ function putDrives(text: Exposition, { drives: { fresh, report } }: HostWatch): 
       .filter((attribute) => meaningOf(drive, attribute) !== null)
       .map(({ key, value }): Row => [{ ...drive.at, attribute: key }, value]),
   );
-  put(text, ['synod_drive_defects', 'The SMART counters whose rise is judged.'], defects);
+  put(text, ['synod_drive_defects', 'SMART counters that are monitored for increases.'], defects);
 }
 
 function put(text: Exposition, [name, help]: readonly [string, string], rows: readonly Row[]): void {

@@ -82,7 +82,7 @@ export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray 
   if (isLostByArray || (isGone && isDetachable(drive)) || (bad === undefined && !isGone)) return [];
   const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
-  const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
+  const nextStep = "Replace the drive. If you have removed it, accept the host's hardware changes.";
   return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
 }
 

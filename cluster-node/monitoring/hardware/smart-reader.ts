@@ -23,7 +23,7 @@ const OUTPUT_BYTES_AT_MOST = 1 << 20;
 /** Matches the path in /sys of a device behind iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
 const EXTERNAL_PATH = /\/(session\d+|rport-[\d:-]+|nvme-fabrics|usb\d+)\//;
 
-export const NO_SMARTCTL = 'smartctl is not installed there (package smartmontools)';
+export const NO_SMARTCTL = 'smartctl is not installed on the host (package smartmontools)';
 
 /** Standard output of smartctl with these arguments, whatever its exit code; null: there is no smartctl. */
 export type RunSmartctl = (args: readonly string[]) => Promise<string | null>;
@@ -81,10 +81,10 @@ export async function readDrives(parts: SmartParts = realParts): Promise<Drives>
   const drives = onceEach(found).map((drive) =>
     external.has(controllerOf(drive.device)) ? { ...drive, isExternal: true } : drive,
   );
-  const late = parts.nowMs() >= endMs ? 'not all drives answered in time' : null;
+  const late = parts.nowMs() >= endMs ? 'not all drives responded in time' : null;
   return {
     found: drives,
-    unknown: late ?? (drives.length === 0 ? 'no drive was found that smartctl could ask' : null),
+    unknown: late ?? (drives.length === 0 ? 'no drive was found that smartctl can query' : null),
   };
 }
 

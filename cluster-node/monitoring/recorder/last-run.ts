@@ -59,12 +59,12 @@ export async function readLastRun(
 export function exitInWords(exitCode: number): string {
   if (exitCode === nodeExitCodes.stopped) return 'was stopped';
   const name = exitReasonOf({ code: exitCode, signal: null });
-  return `ended itself with exit code ${exitCode} (${spaced(name)})`;
+  return `stopped itself with exit code ${exitCode} (${spaced(name)})`;
 }
 
 /** Follows the node's name. */
 export function failureInWords(exitReason: ExitReason): string {
-  return `ended with an error (${spaced(exitReason)})`;
+  return `exited with an error (${spaced(exitReason)})`;
 }
 
 const spaced = (name: string) => name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

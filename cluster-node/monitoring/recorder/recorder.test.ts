@@ -133,7 +133,7 @@ test('the way a run ended is told from its last lines, the boot and the kills of
   recorder.end(6);
   expect(await readLastRun(dataDir, { now: later(500), oomKills: 7 })).toEqual({
     way: 'failed',
-    text: 'ended itself with exit code 6 (disk failed)',
+    text: 'stopped itself with exit code 6 (disk failed)',
     exitReason: 'diskFailed',
     agoMs: 500,
   });

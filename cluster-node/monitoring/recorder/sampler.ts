@@ -137,9 +137,11 @@ function* overLimits(measured: Measurement, failure: string): Generator<NewEvent
     yield { kind: 'slowSync', ms: syncMs, text: `waited ${syncMs} ms for a sync of its log` };
   if (pauseMs >= LONG_PAUSE_MS || (measured.lateMs ?? 0) - (cpuRunMs ?? spanMs) > spanMs / 2) {
     const cpu =
-      cpuRunMs === null ? '' : `; of ${Math.round(spanMs)} ms it ran ${cpuRunMs} and waited ${cpuWaitMs} for a CPU`;
-    yield { kind: 'loopPaused', ms: pauseMs, text: `stood still for up to ${pauseMs} ms${cpu}` };
+      cpuRunMs === null
+        ? ''
+        : `; of ${Math.round(spanMs)} ms it ran for ${cpuRunMs} ms and waited ${cpuWaitMs} ms for a CPU`;
+    yield { kind: 'loopPaused', ms: pauseMs, text: `stalled for up to ${pauseMs} ms${cpu}` };
   }
   if (failedWrites)
-    yield { kind: 'writesFailed', text: `refused or gave up ${failedWrites} of its clients' writes (${failure})` };
+    yield { kind: 'writesFailed', text: `refused or gave up on ${failedWrites} of its clients' writes (${failure})` };
 }

@@ -60,7 +60,7 @@ function serveRequests(answer: Answer, outbox: Outbox): Promise<number> {
     const reply = async (line: string) => {
       const message = await answer(line);
       if (message) outbox.send(message);
-      else log(`ignored a line that is no request (${line.length} characters)`);
+      else log(`ignored a line that is not a request (${line.length} characters)`);
     };
     process.stdin.on('end', () => resolve(0));
     process.stdin.on('error', () => resolve(1));
@@ -87,7 +87,7 @@ function parseOptions(argv: readonly string[]): AgentOptions | null {
 function parsePlace(name: string): HostPlace {
   if (name === 'home') return hostPlace(name, homedir());
   if (name !== 'system') throw new Error(`--place must be 'home' or 'system', not '${name}'`);
-  if (process.getuid?.() !== 0) throw new Error('--place system needs root: run it by sudo');
+  if (process.getuid?.() !== 0) throw new Error('--place system needs root: run it with sudo');
   return hostPlace(name);
 }
 

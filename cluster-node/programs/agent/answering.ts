@@ -4,7 +4,7 @@ import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';
 import { limitMs } from './limits.ts';
 
-export const STILL_READING = 'it runs and is still reading its log; it answers when that is done';
+export const STILL_READING = 'it is running but still reading its log, and will respond when it has finished';
 
 export function unknownState(nodeId: string, reason: string): ServiceState {
   return { nodeId, state: 'unknown', pid: null, restarts: 0, reason };

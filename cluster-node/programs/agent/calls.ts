@@ -71,7 +71,7 @@ function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || 'as a whole'}: ${issue.message}`);
-  throw failCall('badRequest', `${what} are not as agreed: ${faults.join('; ')}`);
+  throw failCall('badRequest', `cannot accept ${what}: ${faults.join('; ')}`);
 }
 
 const measurePrograms = singleFlight(() =>
@@ -95,7 +95,7 @@ function agentActions(place: HostPlace): Actions {
     busiest: async () => ({ programs: (await onDisk(measurePrograms(), 'reading the processes')).flat() }),
     nodes: async () => {
       const found = await onDisk(listNodeFolders(place), 'listing the nodes');
-      return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'looking at the nodes') };
+      return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'checking the nodes') };
     },
     start: ({ nodeId }) => change(nodeId, (service) => service.start()),
     stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
@@ -152,7 +152,7 @@ function nodeActions(place: HostPlace): Pick<Actions, NodeCall> {
 }
 
 function openFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
-  return onDisk(openNodeFolder(place, nodeId), `reading the folder of ${nodeId}`);
+  return onDisk(openNodeFolder(place, nodeId), `reading the directory of ${nodeId}`);
 }
 
 /** A read of the journal has its own patience. */
@@ -164,6 +164,6 @@ async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
   const late = Symbol('late');
   const done = await within(work, limitMs.disk, late);
   if (done === late)
-    throw failCall('timeout', `${what} took longer than ${formatDuration(limitMs.disk)}: the disk may hang`);
+    throw failCall('timeout', `${what} took longer than ${formatDuration(limitMs.disk)}: the disk may be hung`);
   return done;
 }

@@ -29,7 +29,7 @@ async function injectInNode(folder: NodeFolder, lease: FaultLease): Promise<Acti
   const needsSupervisor = folder.keeper === 'supervisor' && endsProcess(lease.fault.kind);
   if (needsSupervisor && !(await findRecorded(folder.nodeDir, 'supervisor'))) {
     const message = `node ${folder.nodeId} has no supervisor, so nothing would start it after the fault`;
-    throw failCall('refused', message, 'start the node, which gives it one, then try again');
+    throw failCall('refused', message, 'start the node to give it a supervisor, then try again');
   }
   return askNode(folder, { call: 'injectFault', params: lease, timeoutMs });
 }
@@ -37,7 +37,7 @@ async function injectInNode(folder: NodeFolder, lease: FaultLease): Promise<Acti
 export async function healInNode(folder: NodeFolder, faultId: string): Promise<AgentResult<'healFault'>> {
   if (await endDowntime(folder, faultId)) return { healed: true };
   if (await pauseOf(folder))
-    throw failCall('refused', `node ${folder.nodeId} is paused and can heal nothing now`, 'end the pause first');
+    throw failCall('refused', `node ${folder.nodeId} is paused and cannot heal faults now`, 'end the pause first');
   try {
     return await askNode(folder, { call: 'healFault', params: { faultId }, timeoutMs });
   } catch (error) {

@@ -34,7 +34,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
   const hasStalled = child.killed;
   patience.stop();
   child.kill('SIGKILL');
-  const problem = hasStalled ? 'it stopped answering' : await ended;
+  const problem = hasStalled ? 'it stopped responding' : await ended;
   if (problem !== null && !isFull)
     throw failCall('failed', `journalctl could not read the log of ${unit}: ${said.trim() || problem}`);
   return page.finished();

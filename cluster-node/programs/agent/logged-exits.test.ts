@@ -14,7 +14,7 @@ function ended(way: RunEnd['way'], lines: Record<number, string>, bootSecond = 0
 test('a run whose record breaks off has failed if its log says so, by the first exit that says why', () => {
   expect(ended('killed', { 110: fatal(1), 111: fatal(11), 112: fatal(3) })).toEqual({
     way: 'failed',
-    text: 'ended with an error (disk read only)',
+    text: 'exited with an error (disk read only)',
     exitReason: 'diskReadOnly',
     agoMs: 60_000,
   });

@@ -72,8 +72,8 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
     throw cause;
   });
   if (!stat.isDirectory()) {
-    const message = `${configDir} is not a folder of its own but a link or a file`;
-    throw failCall('refused', message, 'put the folder itself there, then try again');
+    const message = `${configDir} is a link or a file, not a directory`;
+    throw failCall('refused', message, 'replace it with the actual directory, then try again');
   }
   const nodeDir = await realpath(configDir);
   const config = await readConfig(join(nodeDir, nodeLayout.config));

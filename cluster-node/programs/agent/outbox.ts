@@ -38,7 +38,7 @@ export class Outbox {
     if (Buffer.byteLength(line) <= MAX_AGENT_LINE_BYTES) {
       this.#stream.write(`${line}\n`);
     } else if (message.kind === 'reply') {
-      const error = { kind: 'failed', message: 'the answer is too long for one line' } as const;
+      const error = { kind: 'failed', message: 'the response is too long for one line' } as const;
       this.#stream.write(`${JSON.stringify({ kind: 'reply', id: message.id, ok: false, error })}\n`);
     } else {
       this.countDropped();

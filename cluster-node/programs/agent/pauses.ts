@@ -16,10 +16,10 @@ import { pollUntil } from './still-working.ts';
 /** From SIGTERM to SIGKILL. */
 const HOLDER_GRACE_MS = 2000;
 const HOLDER_ENDS = new Map<number | null, string>([
-  [0, 'the time of the pause was over before it stood still'],
-  [NOT_NOTED_EXIT_CODE, 'the pause cannot be noted in its folder'],
+  [0, 'the pause expired before the process was suspended'],
+  [NOT_NOTED_EXIT_CODE, 'the pause cannot be recorded in the node directory'],
 ]);
-const WHAT_TO_CHECK = 'see whether its host is short of disk space, memory or processor time, then try again';
+const WHAT_TO_CHECK = 'check whether its host is low on disk space, memory or CPU, then try again';
 
 /** Resolves when the node is paused. Otherwise throws CallFailedError and leaves no pause holder behind. */
 export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
@@ -31,7 +31,7 @@ export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<
   }
   const { node, whyUnknown } = await processOf(folder);
   if (whyUnknown !== null)
-    throw failCall('failed', `nobody can tell whether node ${nodeId} runs: ${whyUnknown}`, 'try again');
+    throw failCall('failed', `cannot determine whether node ${nodeId} is running: ${whyUnknown}`, 'try again');
   if (!node) throw failCall('notRunning', `node ${nodeId} is not running`, 'start it first');
   await endAbandoned(folder);
   if (isStopped(node)) throw alreadyStopped(nodeId, node);
@@ -42,7 +42,7 @@ export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<
 }
 
 function alreadyStopped(nodeId: string, node: ProcessIdentity): CallFailedError {
-  if (findPause(node)) return failCall('refused', `node ${nodeId} is paused already`, 'end that pause first');
+  if (findPause(node)) return failCall('refused', `node ${nodeId} is already paused`, 'end that pause first');
   const message = `node ${nodeId} was stopped by a signal that Synod did not send`;
   return failCall('refused', message, `resume it with "kill -CONT ${node.pid}" on its host, then try again`);
 }
@@ -58,7 +58,7 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
   let why = null as string | null;
   holder.once('error', (error) => (why = `the process that would end the pause cannot be started: ${error.message}`));
   holder.once('exit', (code, signal) => {
-    why ??= HOLDER_ENDS.get(code) ?? `the process that holds the pause ended with ${signal ?? code}`;
+    why ??= HOLDER_ENDS.get(code) ?? `the process that holds the pause exited with ${signal ?? code}`;
   });
   const beganAtMs = performance.now();
   const working = { pids: [holder.pid, node.pid], orDisk: true };
@@ -66,7 +66,7 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
   if (hasEnded && why === null) return;
   // The holder first resumes the node if it has paused it meanwhile.
   holder.kill('SIGTERM');
-  why ??= `it does not stand still after ${formatDuration(performance.now() - beganAtMs)}`;
+  why ??= `its process is still not suspended after ${formatDuration(performance.now() - beganAtMs)}`;
   throw failCall('failed', `node ${nodeId} is not paused: ${why}`, WHAT_TO_CHECK);
 }
 

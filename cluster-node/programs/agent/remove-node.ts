@@ -63,14 +63,14 @@ async function assertOwnFolder(place: HostPlace, { nodeId, nodeDir, dataDir }: N
   if (nodeDir !== expected) {
     throw failCall(
       'refused',
-      `${expected} leads to ${nodeDir} by a symbolic link`,
-      'remove it by hand if that is meant',
+      `${expected} leads to ${nodeDir} through a symbolic link`,
+      'if you intend to delete it, remove it manually',
     );
   }
   if (isInside(nodeDir, dataDir) || isInside(stateDir, dataDir)) return;
   if (place.name === 'system' && isChosenDataDir(nodeId, dataDir)) return;
-  const message = `the data of ${nodeId} is in ${dataDir}, outside its folder ${nodeDir}`;
-  throw failCall('refused', message, 'move or remove the data by hand and set dataDir to "data" in config.json');
+  const message = `the data of ${nodeId} is in ${dataDir}, outside its directory ${nodeDir}`;
+  throw failCall('refused', message, 'move or remove the data manually and set dataDir to "data" in config.json');
 }
 
 function isInside(folder: string, path: string): boolean {

@@ -81,7 +81,7 @@ export class Sampler {
   async #round(): Promise<void> {
     this.#folders = await within(this.#listFolders(), limitMs.diskInSample, this.#folders).catch((error) => {
       // The host's figures matter most when its disk is failing.
-      this.#options.log(`the node folders could not be listed: ${String(error)}`);
+      this.#options.log(`the node directories could not be listed: ${String(error)}`);
       return this.#folders;
     });
     const capturedAtUnixMs = Date.now();
@@ -113,7 +113,7 @@ export class Sampler {
     let refusal = null as CallError | null;
     const [{ service, downtime }, node] = await Promise.all([
       within(this.#stateOf(found), STATE_TIMEOUT_MS, {
-        service: unknownState(nodeId, 'its folder cannot be read: the disk may hang'),
+        service: unknownState(nodeId, 'its directory cannot be read: the disk may be hung'),
         downtime: [],
       }),
       folder &&

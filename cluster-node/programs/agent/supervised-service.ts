@@ -36,7 +36,7 @@ import { failureInWords } from '../../monitoring/recorder/last-run.ts';
 const WORKING_FOR_MS = 500;
 const POLL_MS = 25;
 const REASON_LINES = 12;
-const SUPERVISOR_LEFT = 'its supervisor ended meanwhile: somebody else stopped it';
+const SUPERVISOR_LEFT = 'its supervisor exited in the meantime: someone else stopped it';
 
 export function supervisedService(folder: SupervisedFolder): NodeService {
   return {
@@ -69,7 +69,7 @@ async function serviceState(folder: SupervisedFolder, timeoutMs = limitMs.answer
     }
     return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
   } catch (error) {
-    return unknownState(folder.nodeId, `the supervisor cannot be asked: ${(error as Error).message}`);
+    return unknownState(folder.nodeId, `the supervisor cannot be queried: ${(error as Error).message}`);
   }
 }
 
@@ -83,7 +83,8 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   const absent = { nodeId: folder.nodeId, pid: null, restarts: 0 };
   const node = await findRecorded(folder.nodeDir, 'node');
   if (node) {
-    const reason = 'its supervisor is gone and it would not be started again; "start" gives it a new one';
+    const reason =
+      'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
     return { ...absent, state: 'running', pid: node.pid, reason };
   }
   const supervisor = await readRecord(folder.nodeDir, 'supervisor');
@@ -138,7 +139,7 @@ async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
     if (performance.now() > deadline)
       throw failCall(
         'timeout',
-        `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not end`,
+        `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not exit`,
         'restart the node again',
       );
     await pause(POLL_MS);
@@ -154,7 +155,7 @@ async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
     const why = whyNoSupervisor();
     if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
     if (performance.now() > deadline)
-      throw await startFailure(folder, 'its new supervisor does not answer', { kind: 'timeout' });
+      throw await startFailure(folder, 'its new supervisor does not respond', { kind: 'timeout' });
     await pause(POLL_MS);
   }
 }
@@ -198,7 +199,7 @@ function spawnSupervisor(folder: SupervisedFolder): () => string | null {
     });
     supervisor.once('exit', (code, signal) => {
       // Another agent's supervisor started first, which is just as good.
-      if (code !== ALREADY_SUPERVISED_EXIT_CODE) why = `the supervisor ended with ${signal ?? `exit code ${code}`}`;
+      if (code !== ALREADY_SUPERVISED_EXIT_CODE) why = `the supervisor exited with ${signal ?? `exit code ${code}`}`;
     });
     supervisor.unref();
   } finally {
@@ -238,7 +239,7 @@ async function waitUntilAnswering(
       const pid = status?.state === 'running' ? status.node?.pid : undefined;
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
+      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
       throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status?.exitReason,
@@ -257,7 +258,7 @@ async function startFailure(
   const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
   const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
   const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');
-  const nextStep = `look at ${folder.logPath}, fix the cause, then start the node again`;
+  const nextStep = `check ${folder.logPath}, fix the cause, then start the node again`;
   return new CallFailedError({ ...facts, message, nextStep });
 }
 
@@ -268,7 +269,7 @@ async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
   if (supervisor && !(await endsWithin(supervisor, limitMs.stop))) {
     throw failCall(
       'timeout',
-      `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not end; ask again for its state`,
+      `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not exit; check its state again`,
     );
   }
   const leftRunning = await findNode(folder.nodeDir);
@@ -282,7 +283,10 @@ async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Prom
   if (await pollUntil(() => !isAlive(node), limitMs.answer)) return;
   signalProcess(node, 'SIGKILL');
   if (await endsWithin(node, limitMs.answer)) return;
-  throw failCall('timeout', `node ${folder.nodeId} (pid ${node.pid}) outlives SIGKILL: its disk may hang`);
+  throw failCall(
+    'timeout',
+    `node ${folder.nodeId} (pid ${node.pid}) is still running after SIGKILL: its disk may be hung`,
+  );
 }
 
 function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {

@@ -44,8 +44,8 @@ function runtimeDir(): string {
 }
 
 function tooLate(command: string, timeoutMs: number): CallFailedError {
-  const message = `'${command}' did not end within ${formatDuration(timeoutMs)}`;
-  return failCall('timeout', message, 'look at the service manager of the host: systemctl status');
+  const message = `'${command}' did not finish within ${formatDuration(timeoutMs)}`;
+  return failCall('timeout', message, 'check the service manager on the host: systemctl status');
 }
 
 function toolFailure(command: string, cause: Error & { code?: unknown }, stderr: string): CallFailedError {

@@ -82,7 +82,7 @@ async function serviceState(folder: UnitFolder, timeoutMs = limitMs.answer): Pro
     if (status.state === 'restarting') failing.set(folder.unit, { state: down, atMs: performance.now() });
     return down;
   } catch (error) {
-    return unknownState(folder.nodeId, `systemd cannot be asked: ${(error as Error).message}`);
+    return unknownState(folder.nodeId, `systemd cannot be queried: ${(error as Error).message}`);
   }
 }
 
@@ -160,7 +160,7 @@ async function restartNode(folder: UnitFolder): Promise<ServiceState> {
 
 /** Clears the unit's failure count, since an operator requested this start. */
 async function takeUpAgain(folder: UnitFolder, { state }: UnitStatus): Promise<void> {
-  if (state === 'absent') throw failCall('failed', `systemd knows no unit ${folder.unit}`, 'provision the node again');
+  if (state === 'absent') throw failCall('failed', `systemd has no unit ${folder.unit}`, 'provision the node again');
   if (state === 'failed' || state === 'restarting') await ask('reset-failed', folder);
 }
 
@@ -200,7 +200,7 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       // A long log takes time to read; the admin socket opens only afterwards.
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
+      const waited = `it did not respond on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
       throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status.exitReason,
@@ -220,7 +220,7 @@ async function untilAnswering(folder: UnitFolder): Promise<void> {
 
 function whyFailing({ reason, restarts }: UnitStatus, failedAgain: boolean): string {
   const why = reason ?? 'for an unknown reason';
-  return failedAgain ? `${why}; systemd has started it again ${restarts} times in a row and keeps trying` : why;
+  return failedAgain ? `${why}; systemd has restarted it ${restarts} times in a row and keeps trying` : why;
 }
 
 async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallError, 'kind' | 'exitReason'>) {
@@ -230,7 +230,7 @@ async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallErr
     'last lines of its log:',
     ...lines.map(lineInWords),
   ].join('\n');
-  const nextStep = `look at 'journalctl -u ${folder.unit}', fix the cause, then start the node again`;
+  const nextStep = `check 'journalctl -u ${folder.unit}', fix the cause, then start the node again`;
   return new CallFailedError({ ...facts, message, nextStep });
 }
 

@@ -43,7 +43,7 @@ it('says why a node is down', () => {
     state: 'failed',
     pid: null,
   });
-  expect(exit(2)).toMatch(/code 2 \(badConfig\), with which it says that starting it again cannot help/);
+  expect(exit(2)).toMatch(/code 2 \(badConfig\), which means that a restart cannot help/);
   expect(exit(3)).toBe('the node exited with code 3 (portUnavailable)');
   expect(exit(226)).toMatch(/data disk/);
   expect(exit(203)).toMatch(/program/);
@@ -72,13 +72,13 @@ it('tells a stopped node from one that systemd does not know', () => {
   expect(state(inactive)).toMatchObject({ state: 'stopped', reason: null });
   expect(state({ ...inactive, LoadState: 'not-found' })).toMatchObject({
     state: 'stopped',
-    reason: `systemd knows no unit ${unit}`,
+    reason: `systemd has no unit ${unit}`,
   });
 });
 
 it('does not take silence for a stopped node', () => {
-  expect(() => parseUnitStatus('')).toThrow(/did not say/);
-  expect(() => parseUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not say/);
+  expect(() => parseUnitStatus('')).toThrow(/did not report/);
+  expect(() => parseUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not report/);
 });
 
 it.each([

@@ -40,7 +40,7 @@ export function parseUnitStatus(text: string): UnitStatus {
   const shown = new Map(text.split('\n').map((line) => [line.slice(0, line.indexOf('=')), afterEqual(line)]));
   const of = (property: Property): string => shown.get(property) ?? '';
   if (of('ActiveState') === '' || of('LoadState') === '')
-    throw failCall('failed', `systemctl did not say how the unit is: '${text.slice(0, 200)}'`);
+    throw failCall('failed', `systemctl did not report the state of the unit: '${text.slice(0, 200)}'`);
   const state = stateOf(of);
   const mainPid = Number(of('MainPID')) || null;
   const [exitReason, why] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
@@ -83,12 +83,12 @@ type Down = readonly [ExitReason, why: string];
 
 /** Keyed by the unit's `Result`, for ends without an exit code or signal of the node. */
 const byResult: Readonly<Record<string, Down>> = {
-  watchdog: ['watchdog', 'the node gave no sign of life for too long and was ended by the watchdog'],
+  watchdog: ['watchdog', 'the node was unresponsive for too long and was terminated by the watchdog'],
   'start-limit-hit': ['startLimit', 'it was started too often within a short time, and systemd has given up'],
-  timeout: ['timeout', 'it took too long to start or to stop and was ended by systemd'],
-  'oom-kill': ['outOfMemory', 'the host ran out of memory and the kernel ended the node'],
-  protocol: ['unknown', 'the node ended before it had said that it is ready'],
-  resources: ['notStarted', 'systemd could not set up what the unit asks for, such as a folder of its own'],
+  timeout: ['timeout', 'it took too long to start or to stop and was terminated by systemd'],
+  'oom-kill': ['outOfMemory', 'the host ran out of memory and the kernel killed the node'],
+  protocol: ['unknown', 'the node exited before it reported that it was ready'],
+  resources: ['notStarted', 'systemd could not set up a resource that the unit requires, such as a directory'],
 };
 
 /** `ExecMainCode` is si_code of waitid(2): 1 exited, 2 killed, 3 dumped. */
@@ -130,16 +130,16 @@ function whyExited(code: number | null): Down {
 }
 
 const bySystemdCode: Readonly<Record<number, string>> = {
-  203: 'the program that the unit names is not there or cannot be executed',
-  217: 'the user that the unit names does not exist',
-  226: 'a folder that the unit names is not there: is the data disk mounted?',
+  203: 'the program named in the unit does not exist or cannot be executed',
+  217: 'the user named in the unit does not exist',
+  226: 'a directory named in the unit does not exist: is the data disk mounted?',
 };
 
 export function serviceStateOf(nodeId: string, unit: string, status: UnitStatus): ServiceState {
   const { restarts, mainPid: pid, reason, exitReason } = status;
   switch (status.state) {
     case 'absent':
-      return { nodeId, state: 'stopped', pid: null, restarts, reason: `systemd knows no unit ${unit}` };
+      return { nodeId, state: 'stopped', pid: null, restarts, reason: `systemd has no unit ${unit}` };
     case 'starting':
     case 'stopping':
       return { nodeId, state: pid === null ? 'restarting' : 'running', pid, restarts, reason };

@@ -61,7 +61,7 @@ test('a sound folder shows its snapshots, newest first, and no notes', async () 
 });
 
 test.each([
-  ['a flipped bit', async () => flip(fileOf(2048), 50_000), /chunk 0 at byte \d+ does not check/],
+  ['a flipped bit', async () => flip(fileOf(2048), 50_000), /chunk 0 at byte \d+ is damaged/],
   [
     'a cut file',
     async () => writeFileSync(join(dataDir, fileOf(2048)), readFileSync(join(dataDir, fileOf(2048))).subarray(0, 99)),
@@ -96,7 +96,7 @@ test('the note of the others’ disks is read and checked', async () => {
     verdict: 'faulty',
     reason: expect.stringContaining('rebuilt as the other members connect'),
   });
-  expect(knownDisks).toEqual({ contents: null, damage: expect.stringContaining('does not check') });
+  expect(knownDisks).toEqual({ contents: null, damage: expect.stringContaining('fails verification') });
 });
 
 test('a quarantine is told of: in force, over, damaged', async () => {
@@ -118,7 +118,7 @@ test('a folder where a file should be refuses', async () => {
   mkdirSync(join(dataDir, 'synced'));
   expect(await inspect()).toMatchObject({
     verdict: 'refuses',
-    reason: expect.stringContaining(`${join(dataDir, 'synced')} is a folder where a file should be`),
+    reason: expect.stringContaining(`${join(dataDir, 'synced')} is a directory where a file should be`),
   });
 });
 
@@ -133,7 +133,7 @@ test('a file that no node has made so large is not read', async () => {
 
 test('a path that is no folder is told as wrong use', async () => {
   for (const path of [join(folder, 'nowhere'), join(dataDir, 'superblock')])
-    await expect(runInspect(['--data', path])).rejects.toThrow(`--data ${path}: there is no such folder`);
+    await expect(runInspect(['--data', path])).rejects.toThrow(`--data ${path}: no such directory`);
 });
 
 test('what goes while one looks is passed over, and a link that leads nowhere is not', () => {
@@ -147,7 +147,7 @@ test('what goes while one looks is passed over, and a link that leads nowhere is
   checkKinds(dataDir, vanish);
   expect(seen.length).toBeGreaterThan(5);
   symlinkSync('nowhere', join(dataDir, 'disk-failed'));
-  expect(() => checkKinds(dataDir)).toThrow(/disk-failed cannot be looked at, perhaps a link that leads nowhere/);
+  expect(() => checkKinds(dataDir)).toThrow(/disk-failed cannot be accessed and may be a broken link/);
 });
 
 test('a folder of a node without its log says to replace the node, and one that is none does not', async () => {
@@ -162,5 +162,5 @@ test('a folder of a node without its log says to replace the node, and one that 
 
 test('a note of known disks that names none is told as nobody met', async () => {
   writeFileSync(join(dataDir, 'peers.json'), encodeKnownDisks({}));
-  expect(inWords(await inspect(), null)).toContain('known disks   no other member was met yet');
+  expect(inWords(await inspect(), null)).toContain('known disks   no other member has connected yet');
 });

@@ -63,14 +63,16 @@ export async function besideTheLog(dataDir: string, clusterId: string | null): P
 /** What the next start would do about it, in words; `firstSlot` is that of the log. */
 export function troublesOf({ snapshots, knownDisks, quarantine }: BesideTheLog, firstSlot: Slot): string[] {
   const damaged = snapshots.filter(({ damage }) => damage !== null);
-  const troubles = damaged.map(({ file }) => `${file} is damaged and passed over`);
+  const troubles = damaged.map(({ file }) => `${file} is damaged and is skipped`);
   const newest = snapshots.find(({ damage }) => damage === null)?.slot ?? 0;
   if (newest + 1 < firstSlot)
-    troubles.push(`no sound snapshot reaches the log, which begins at slot ${firstSlot}: one is fetched from a peer`);
+    troubles.push(
+      `no intact snapshot reaches the log, which starts at slot ${firstSlot}: a snapshot is fetched from a peer`,
+    );
   if (knownDisks?.damage) troubles.push(`${KNOWN_DISKS_FILE} is damaged: it is rebuilt as the other members connect`);
   if (quarantine?.damage) troubles.push(`${QUARANTINE_FILE} is damaged: the state is fetched from a peer`);
   else if (quarantine?.contents?.isOver === false)
-    troubles.push('the state was found to differ from the majority and is built again');
+    troubles.push('the state was found to differ from the majority and will be rebuilt');
   return troubles;
 }
 
@@ -100,7 +102,7 @@ function noteReport<T>(path: string, parse: (text: string) => T): NoteReport<T> 
   try {
     return { contents: parse(text), damage: null };
   } catch (error) {
-    return { contents: null, damage: `it does not check: ${firstLine((error as Error).message)}` };
+    return { contents: null, damage: `it fails verification: ${firstLine((error as Error).message)}` };
   }
 }
 

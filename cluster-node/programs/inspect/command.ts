@@ -24,7 +24,7 @@ export async function runInspect(argv: readonly string[]): Promise<number> {
   const { values } = parseArgs({ args: [...argv], options });
   if (values.data === undefined) throw new Error('--data DIR is missing');
   if (statSync(values.data, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new Error(`--data ${values.data}: there is no such folder`);
+    throw new Error(`--data ${values.data}: no such directory`);
   if (values.recording) {
     await print(await showRecording(values.data, values));
     return 0;
@@ -53,7 +53,7 @@ function rangeOf(text: string): RecordRange {
 
 export function inWords(report: InspectReport, owner: number | null): string {
   const { superblock, mark, segments, snapshots, incoming, state, damages, faulty } = report;
-  const lines = [`data folder   ${report.dataDir}`];
+  const lines = [`directory     ${report.dataDir}`];
   if (owner !== null)
     lines.push(`in use        by a running node${owner > 0 ? ` (pid ${owner})` : ''}: the end of its log may move`);
   const whose = superblock.contents;
@@ -70,7 +70,8 @@ export function inWords(report: InspectReport, owner: number | null): string {
   lines.push(
     `snapshots     ${snapshots.length}`,
     ...snapshots.map(
-      ({ file, sizeBytes, sha256, damage }) => `  ${file}  ${sizeBytes} bytes  ${damage ?? `sound, SHA-256 ${sha256}`}`,
+      ({ file, sizeBytes, sha256, damage }) =>
+        `  ${file}  ${sizeBytes} bytes  ${damage ?? `intact, SHA-256 ${sha256}`}`,
     ),
     ...incoming.map(({ file, sizeBytes }) => `  ${file}  ${sizeBytes} bytes fetched so far`),
     `known disks   ${knownDisksInWords(report)}`,
@@ -99,15 +100,15 @@ export function inWords(report: InspectReport, owner: number | null): string {
   lines.push(`verdict       ${report.verdict}: ${report.reason}`);
   // The folder once held a node; it is not merely a wrong path.
   if (report.verdict === 'refuses' && (superblock.contents !== null || segments.length > 0))
-    lines.push('              replace the node: the other nodes have its data, and the new one may be on this host');
+    lines.push('              replace the node: the other nodes have its data, and the new node can use the same host');
   return lines.join('\n');
 }
 
 function knownDisksInWords({ knownDisks }: InspectReport): string {
-  if (knownDisks === null) return 'no other member was met yet';
+  if (knownDisks === null) return 'no other member has connected yet';
   if (knownDisks.contents === null) return `damaged: ${knownDisks.damage}`;
   const disks = Object.entries(knownDisks.contents);
-  if (disks.length === 0) return 'no other member was met yet';
+  if (disks.length === 0) return 'no other member has connected yet';
   const inWord = ([member, { incarnation, syncedUpTo }]: (typeof disks)[number]) =>
     `member ${member} has ${incarnation} with record ${syncedUpTo}`;
   return disks.map(inWord).join(', ');
@@ -118,7 +119,7 @@ function quarantineInWords({ quarantine }: InspectReport): string {
   if (quarantine.contents === null) return `damaged: ${quarantine.damage}`;
   const { reason, atUnixMs, trustedUpTo, count, isOver } = quarantine.contents;
   const when = Number.isNaN(new Date(atUnixMs).getTime()) ? `time ${atUnixMs}` : new Date(atUnixMs).toISOString();
-  const what = isOver ? 'over, the state was built again' : `in force, snapshots are trusted up to slot ${trustedUpTo}`;
+  const what = isOver ? 'over, the state was rebuilt' : `in force, snapshots are trusted up to slot ${trustedUpTo}`;
   return `${what}; entered at ${when}, ${count} in a row: ${reason}`;
 }
 
@@ -134,7 +135,7 @@ function segmentLine({
 }: SegmentReport): string {
   // Even an empty segment has a header.
   if (usedBytes === 0)
-    return `  ${file}  ${sizeBytes} bytes, not read: only the superblock tells which records are whole`;
+    return `  ${file}  ${sizeBytes} bytes, not read: records cannot be verified without the superblock`;
   if (firstRecord === null) return `  ${file}  prepared, no records`;
   const counts = Object.entries(records).map(([kind, count]) => `${count} ${kind}`);
   const span = slots === null ? 'no slots' : `slots ${slots.from} to ${slots.upTo}`;

@@ -92,7 +92,7 @@ export async function inspectData(dataDir: string, records: RecordRange | null):
     reason,
   });
   if (salt === null) return refused(superblock.reason);
-  if (mark === null) return refused(`${MARK_FILE} is gone or does not check: nobody can tell how long the log was`);
+  if (mark === null) return refused(`${MARK_FILE} is missing or damaged: the original length of the log is unknown`);
   const read = (segment: number) => readFileSync(join(dataDir, segmentFile(segment)));
   const log = recoverLog({ segments, read }, { salt, mark, segmentBytes: productSizes.segmentBytes });
   return { ...found, ...withTroubles(judge(log), troublesOf(beside, log.index.firstSlot)) };
@@ -147,7 +147,7 @@ function judge(log: RecoveredLog): Judgement {
     };
   const isHurt = damages.some(({ kind }) => kind !== 'tornTail');
   const reason = isHurt
-    ? 'would start: nothing that counts is lost, but the disk has damaged the log'
+    ? 'would start: no required data is lost, but the disk has damaged the log'
     : damages.length > 0
       ? 'would start: a torn tail that was never synced is dropped'
       : 'would start';

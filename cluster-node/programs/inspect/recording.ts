@@ -24,7 +24,7 @@ export async function showRecording(dataDir: string, { from, to, json }: Asked):
   ]
     .sort((a, b) => a.atUnixMs - b.atUnixMs)
     .map(({ atUnixMs, kind, text }) => `${new Date(atUnixMs).toISOString()}  ${kind.padEnd(15)}  ${text}`);
-  return lines.length > 0 ? lines.join('\n') : `${dataDir} has no flight record of this time`;
+  return lines.length > 0 ? lines.join('\n') : `${dataDir} has no flight record for this period`;
 }
 
 function momentOf(option: string, text: string): number {

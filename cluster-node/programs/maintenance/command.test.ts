@@ -2,9 +2,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { runMaintenance } from './command.ts';
 
 it.each([
-  [[], 'Give enter or exit.'],
+  [[], 'Specify enter or exit.'],
   [['enter', '--force'], 'enter does not take --force.'],
-  [['enter', '--for', 'long'], '--for: give a whole number and a unit, such as 90s, 30m or 2h.'],
+  [['enter', '--for', 'long'], '--for: specify a whole number and a unit, such as 90s, 30m or 2h.'],
 ])('says what is wrong with %j', async (argv, said) => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());

@@ -19,7 +19,7 @@ import { CallFailedError } from '../supervisor/socket-call.ts';
 
 const USAGE = `usage: synod-node maintenance enter [--for 1h] [--wait 0s] [--allow-degraded] [--place home|system]
        synod-node maintenance exit [--wait 10m] [--force] [--place home|system]
-exit codes: 0 done, 1 a node cannot be asked, 2 wrong use, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
+exit codes: 0 done, 1 a node cannot be queried, 2 usage error, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
 
 const exitCodes: Readonly<Record<TurnResult['kind'] | 'wrongUse', number>> = {
   done: 0,
@@ -39,9 +39,9 @@ const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_
 const duration = ({ min, max }: typeof turnBounds) =>
   z
     .string()
-    .regex(/^\d+[smhd]$/, 'give a whole number and a unit, such as 90s, 30m or 2h')
+    .regex(/^\d+[smhd]$/, 'specify a whole number and a unit, such as 90s, 30m or 2h')
     .transform((text) => Number.parseInt(text, 10) * (unitMs[text.slice(-1)] ?? 0))
-    .refine((ms) => ms >= min && ms <= max, `give ${formatDuration(min)} to ${formatDuration(max)}`);
+    .refine((ms) => ms >= min && ms <= max, `specify ${formatDuration(min)} to ${formatDuration(max)}`);
 const placeSchema = z.enum(['home', 'system']).optional();
 const orderSchema = z.discriminatedUnion('command', [
   z.strictObject({
@@ -71,17 +71,17 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
   if (found.length === 0)
     return end(
       'noAnswer',
-      `No node is found in ${place.nodesDir}. Run this as ${place.name === 'system' ? 'root' : "the nodes' login"}.`,
+      `No node was found in ${place.nodesDir}. Run this as ${place.name === 'system' ? 'root' : "the nodes' login user"}.`,
     );
   const result = await carryOut(order, found.map(turnOf));
   if (result.kind !== 'done') return end(result.kind, result.reason);
   if (order.command === 'exit') return end('done', 'This host is not in maintenance.');
-  return end('done', `This host is in maintenance and may go down, for ${formatDuration(order.for)}.`);
+  return end('done', `This host is in maintenance for ${formatDuration(order.for)} and may go down during that time.`);
 }
 
 /** A string says what is wrong. */
 function orderIn([command, ...args]: readonly string[]): Order | string {
-  if (command !== 'enter' && command !== 'exit') return 'Give enter or exit.';
+  if (command !== 'enter' && command !== 'exit') return 'Specify enter or exit.';
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
   try {
     const { values } = parseArgs({
@@ -126,7 +126,7 @@ function turnOf(found: FoundFolder): NodeTurn {
       if (!(error instanceof CallFailedError)) throw error;
       if (error.callError.kind === 'badRequest')
         return { kind: 'tooOld', reason: `${nodeId} runs an earlier release. Upgrade its cluster.` };
-      return { kind: 'noAnswer', reason: `${nodeId} cannot be asked: ${error.message}.` };
+      return { kind: 'noAnswer', reason: `${nodeId} cannot be queried: ${error.message}.` };
     }
   };
   return {

@@ -236,7 +236,7 @@ test('without a quorum, a release names the nodes that are missing', async () =>
   site.behind.add(2);
   const result = site.turn(2).release(false);
   expect(await kindOf(result)).toBe('notLevel');
-  expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not answer and node-3') });
+  expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not respond and node-3') });
 });
 
 const STOP = { forMs: STOP_TURN_MS, allowsDegraded: true, isStop: true };

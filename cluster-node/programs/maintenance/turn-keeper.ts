@@ -161,7 +161,7 @@ export class TurnKeeper {
     if (member === undefined)
       return {
         kind: 'noAnswer',
-        reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a change of members is unfinished.`,
+        reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a membership change is unfinished.`,
       };
     if (this.#isBusy)
       return { kind: 'held', reason: `Another command is asking for the maintenance lock for ${this.#parts.cluster}.` };

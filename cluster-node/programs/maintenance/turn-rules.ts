@@ -41,7 +41,7 @@ export function refusalOf(
   if (others.length - missing.length < needed) return { kind: 'wouldLoseQuorum', reason: `${loses}: ${why}.`, ...idle };
   if (held) return { ...held, inMaintenance: rival.nodeId };
   if (missing.length > 0 && !allowsDegraded)
-    return { kind: 'degraded', reason: `${cluster} already lacks a node: ${why}.` };
+    return { kind: 'degraded', reason: `${cluster} is already missing a node: ${why}.` };
   return null;
 }
 
@@ -67,5 +67,5 @@ export function sayNotLevel(member: Member, { members }: Configuration, answers:
 }
 
 function sayMissing({ name, memberSlot }: Member, answers: Answers): string {
-  return `${name} ${answers.has(memberSlot) ? 'is behind or unwell' : 'does not answer'}`;
+  return `${name} ${answers.has(memberSlot) ? 'is behind or unhealthy' : 'does not respond'}`;
 }

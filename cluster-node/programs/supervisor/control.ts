@@ -67,7 +67,7 @@ export function assertSocketPath(path: string): void {
     throw new CallFailedError({
       kind: 'refused',
       message: `the unix socket path ${path} has ${bytes} bytes; at most ${SOCKET_PATH_MAX_BYTES} are possible`,
-      nextStep: 'use a login user with a shorter home folder',
+      nextStep: 'use a login user with a shorter home directory',
     });
   }
 }

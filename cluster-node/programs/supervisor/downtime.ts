@@ -39,7 +39,7 @@ export class Downtime implements DowntimePort {
   arm({ faultId, fault, ttlMs }: NodeLease): void {
     const held = this.#note();
     if (held) {
-      const message = `the node holds fault ${held.faultId} (${faultName(held.fault.kind)}) already`;
+      const message = `the node already has fault ${held.faultId} (${faultName(held.fault.kind)})`;
       throw new AdminCallError({ kind: 'refused', message, nextStep: 'heal that fault first' });
     }
     replaceJson(this.#options.notePath, {
@@ -59,7 +59,7 @@ export class Downtime implements DowntimePort {
       // A supervisor does not back off after its own signal. If it is gone, the node lives on.
       askSupervisor(supervisorSocket, signal === 'SIGKILL' ? 'kill' : 'restart', SUPERVISOR_TIMEOUT_MS).catch(
         (err: unknown) => {
-          logger.warn({ err }, 'the fault is given up: the supervisor did not end this process');
+          logger.warn({ err }, 'abandoning the fault: the supervisor did not terminate this process');
           this.#removeNote();
         },
       );
@@ -101,7 +101,7 @@ export class Downtime implements DowntimePort {
     try {
       rmSync(this.#options.notePath, { force: true });
     } catch (err) {
-      this.#options.logger.warn({ err }, 'the note of a fault cannot be removed');
+      this.#options.logger.warn({ err }, 'the record of a fault cannot be removed');
     }
   }
 }

@@ -86,7 +86,7 @@ export class NodeKeeper {
 
   /** Takes over a node that an earlier supervisor left running. */
   adopt(identity: ProcessIdentity): void {
-    this.#say('warn', `found the node already running as pid ${identity.pid}: watching it`);
+    this.#say('warn', `found the node already running as pid ${identity.pid}: monitoring it`);
     const ended = new Promise<void>((resolve) => {
       const poll = setInterval(() => {
         if (isAlive(identity)) return;
@@ -129,7 +129,7 @@ export class NodeKeeper {
     const life = this.#life;
     if (!life) throw failCall('notRunning', 'the node is not running', 'start it first');
     life.endRequested = true;
-    if (!signalProcess(life.identity, 'SIGKILL')) throw failCall('notRunning', 'the node had just ended');
+    if (!signalProcess(life.identity, 'SIGKILL')) throw failCall('notRunning', 'the node had just exited');
     return life.identity.pid;
   }
 
@@ -250,7 +250,7 @@ export class NodeKeeper {
     life.endRequested = true;
     signalProcess(life.identity, 'SIGTERM');
     const impatience = setTimeout(() => {
-      this.#say('warn', `the node did not end within ${this.#options.stopGraceMs} ms of SIGTERM: SIGKILL`);
+      this.#say('warn', `the node did not exit within ${this.#options.stopGraceMs} ms of SIGTERM: sending SIGKILL`);
       signalProcess(life.identity, 'SIGKILL');
     }, this.#options.stopGraceMs);
     await life.ended;

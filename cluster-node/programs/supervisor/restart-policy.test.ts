@@ -24,7 +24,7 @@ it('starts again at once, then with doubling pauses up to the longest, and never
 it('does not give up a node that is killed from outside again and again', () => {
   const last = afterFastExits(50, { ...crash, code: null, signal: 'SIGKILL' }).at(-1);
   expect(last?.why).toBe(
-    'the node was ended by SIGKILL; it has failed within 10 s of its start 50 times in a row and is started again in 30 s',
+    'the node was terminated by SIGKILL; it has failed within 10 s of its start 50 times in a row and will be started again in 30 s',
   );
 });
 

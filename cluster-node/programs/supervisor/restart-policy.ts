@@ -50,7 +50,7 @@ export type RestartDecision =
 export function whyLeftDown(code: number): string {
   return code === nodeExitCodes.invariantViolated
     ? ' and stays down until an operator starts it'
-    : ', with which it says that starting it again cannot help';
+    : ', which means that a restart cannot help';
 }
 
 /** `fastExits` is how many consecutive runs before this one were fast exits. */
@@ -68,14 +68,14 @@ export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why:
   const afterMs = inARow === 1 ? 0 : Math.min(policy.firstPauseMs * 2 ** (inARow - 2), policy.longestPauseMs);
   const isFailing = inARow >= policy.failingFrom;
   const within = `within ${formatDuration(policy.fastExitMs)} of its start`;
-  const failing = `; it has failed ${within} ${inARow} times in a row and is started again in ${formatDuration(afterMs)}`;
+  const failing = `; it has failed ${within} ${inARow} times in a row and will be started again in ${formatDuration(afterMs)}`;
   return { kind: 'restart', afterMs, fastExits: inARow, isFailing, why: isFailing ? why + failing : why };
 }
 
 export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): string {
   if (exit.isOutOfMemory) return 'the node died when the kernel killed a process for lack of memory';
-  if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
-  if (exit.code === null) return 'the node ended in an unknown way';
+  if (exit.signal !== null) return `the node was terminated by ${exit.signal}`;
+  if (exit.code === null) return 'the node exited for an unknown reason';
   // The exit code's name says what is wrong even if a full disk lost the log.
   const name = exitReasonOf(exit);
   return `the node exited with code ${exit.code}${name === 'unknown' ? '' : ` (${name})`}`;

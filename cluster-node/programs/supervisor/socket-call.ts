@@ -34,12 +34,15 @@ export interface SocketCall<R extends z.ZodType> {
 /** Throws CallFailedError: `notRunning` when nobody listens, `timeout` when no answer came: then the outcome is unknown. */
 export async function callSocket<R extends z.ZodType>(request: SocketCall<R>): Promise<z.infer<R>> {
   const reply = adminReplySchema.safeParse(parseJson(await exchangeLine(request), request));
-  if (!reply.success) throw failCall('failed', `${describe(request)} gave an answer that is not understood`);
+  if (!reply.success) throw failCall('failed', `${describe(request)} returned an invalid response`);
   if (!reply.data.ok) throw new CallFailedError(reply.data.error);
   const result = request.result.safeParse(reply.data.result);
   if (!result.success) {
     throw new CallFailedError(
-      { kind: 'failed', message: `${describe(request)} gave a result of another shape: ${result.error.message}` },
+      {
+        kind: 'failed',
+        message: `${describe(request)} returned a result in an unexpected format: ${result.error.message}`,
+      },
       { cause: result.error },
     );
   }
@@ -56,7 +59,7 @@ function parseJson(line: string, request: AnySocketCall): unknown {
   try {
     return JSON.parse(line);
   } catch (cause) {
-    throw new CallFailedError({ kind: 'failed', message: `${describe(request)} answered no JSON` }, { cause });
+    throw new CallFailedError({ kind: 'failed', message: `${describe(request)} did not return JSON` }, { cause });
   }
 }
 
@@ -70,7 +73,7 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
       reject(error);
     };
     const patience = new Patience(request.timeoutMs, () =>
-      fail(failCall('timeout', `${describe(request)} gave no answer within ${request.timeoutMs} ms`)),
+      fail(failCall('timeout', `${describe(request)} did not respond within ${request.timeoutMs} ms`)),
     );
     socket.on('connect', () => {
       patience.progress();
@@ -90,7 +93,10 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
     socket.on('error', (cause: NodeJS.ErrnoException) => {
       if (cause.code === 'ENOENT' || cause.code === 'ECONNREFUSED') {
         fail(
-          new CallFailedError({ kind: 'notRunning', message: `nobody listens on ${request.socketPath}` }, { cause }),
+          new CallFailedError(
+            { kind: 'notRunning', message: `no process is listening on ${request.socketPath}` },
+            { cause },
+          ),
         );
       } else {
         // The other side ended during the call: it is not running now, and whether it acted before is unknown.
@@ -99,6 +105,8 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
         fail(new CallFailedError({ kind: ended ? 'notRunning' : 'failed', message }, { cause }));
       }
     });
-    socket.on('close', () => fail(failCall('notRunning', `${describe(request)}: closed before an answer`)));
+    socket.on('close', () =>
+      fail(failCall('notRunning', `${describe(request)}: connection closed without a response`)),
+    );
   });
 }

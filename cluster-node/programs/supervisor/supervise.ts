@@ -42,7 +42,7 @@ export async function runSupervisor(argv: readonly string[]): Promise<number> {
   assertSocketPath(socketPath);
   const lock = takeFileLock(join(nodeDir, nodeLayout.supervisorLock));
   if (!lock) {
-    complain(`another supervisor already keeps ${nodeDir}`);
+    complain(`another supervisor already manages ${nodeDir}`);
     return ALREADY_SUPERVISED_EXIT_CODE;
   }
   const keeper = new NodeKeeper({ nodeDir, policy: defaultRestartPolicy, stopGraceMs: STOP_GRACE_MS });
@@ -92,7 +92,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   const logPath = join(nodeDir, nodeLayout.logFile);
   const logCheck = setInterval(() => {
     turnLogOver(logPath, defaultLogBounds).catch((error) =>
-      appendSupervisorLine(logPath, 'warn', `the log could not be turned over: ${String(error)}`),
+      appendSupervisorLine(logPath, 'warn', `the log could not be rotated: ${String(error)}`),
     );
   }, LOG_CHECK_MS);
   const ended = new AbortController();

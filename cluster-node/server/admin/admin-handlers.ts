@@ -94,5 +94,5 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
 function describeFault(fault: NodeFault, nameOf: (member: number) => string): string {
   if (!('links' in fault)) return faultName(fault.kind);
   const links = fault.links.map(({ from, to }) => `${nameOf(from)}→${nameOf(to)}`).join(' ');
-  return `${fault.kind === 'partition' ? 'messages vanish on' : faultName(fault.kind)} ${links}`;
+  return `${fault.kind === 'partition' ? 'messages are dropped on' : faultName(fault.kind)} ${links}`;
 }

@@ -111,14 +111,17 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
     case 'leaseRenew':
       return { kind: 'other', name: `renew ${leaseNames(operation.request)}` };
     case 'clock':
-      return { kind: 'other', name: operation.request.wrongUnixMs === 0 ? 'note the time' : 'set wrong times back' };
+      return {
+        kind: 'other',
+        name: operation.request.wrongUnixMs === 0 ? 'record the time' : 'reset wrong timestamps',
+      };
     case 'admin':
       return { kind: 'other', name: changeInWords(operation.request) };
     case 'leaseEnd': {
       const { request: ends } = operation;
       const [first] = ends;
       const since = ends.length === 1 && first !== undefined ? ` slot ${first.renewedAt}` : '';
-      return { kind: 'other', name: `end ${leaseNames(ends.map(({ id }) => id))} if not renewed since${since}` };
+      return { kind: 'other', name: `expire ${leaseNames(ends.map(({ id }) => id))} if not renewed since${since}` };
     }
   }
 }

@@ -109,7 +109,7 @@ function removeOldSocket(path: string): void {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found !== undefined && !found.isSocket())
     throw new AdminSocketError(
-      `${path}, where the admin socket should be, is no socket: correct adminSocket in the configuration, or move away what is there`,
+      `${path}, where the admin socket should be, is not a socket: correct adminSocket in the configuration, or move the existing file away`,
     );
   rmSync(path, { force: true });
 }
@@ -134,7 +134,7 @@ async function answer(
   line: string,
 ): Promise<AdminReply> {
   const request = adminRequestSchema.safeParse(parseJson(line));
-  if (!request.success) return failed(0, 'badRequest', 'the line is no request: {"id", "call", "params"}');
+  if (!request.success) return failed(0, 'badRequest', 'the line is not a request: {"id", "call", "params"}');
   const { id, call, params } = request.data;
   if (!isAdminCall(call)) return failed(id, 'badRequest', `there is no call ${JSON.stringify(call.slice(0, 40))}`);
   const parsed = adminCalls[call].params.safeParse(params);

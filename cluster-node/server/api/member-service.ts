@@ -77,7 +77,7 @@ async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, 
   if (isAt(member, place)) return port.members;
   if (port.members.some((other) => isAt(other, place))) fail(memberErrors.urlExists);
   if (port.isConnected(member.memberSlot))
-    refuse(`${member.name} runs at its present address, and would be cut off: stop it first`);
+    refuse(`${member.name} is running at its current address and would be cut off: stop it first`);
   await administer(port, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
   return port.members;
 }

@@ -22,7 +22,7 @@ export function membersBefore(port: Port, needed: PeerRelease) {
 export function refuseWhileUpgrading(port: NodePort, needed: PeerRelease, wasUsed = false): void {
   const reasons = membersBefore(port, needed).flatMap(({ memberSlot, name }) => {
     if (port.releaseOf(memberSlot) !== null) return `${name} runs an older release of Synod`;
-    return wasUsed ? [] : `the release of ${name} is unknown, because it has not answered`;
+    return wasUsed ? [] : `the release of ${name} is unknown, because it has not responded`;
   });
   if (reasons.length === 0) return;
   fail({

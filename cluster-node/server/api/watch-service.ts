@@ -327,7 +327,7 @@ class StreamWatcher implements Watcher, Recipient {
   onLost(compactedUpTo: number | null): void {
     // Without a revision, as etcd does.
     if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
-    else this.#say({ canceled: true, cancelReason: 'etcdserver: one revision changed more than can be told' });
+    else this.#say({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });
     this.#parts.onLost();
   }
 

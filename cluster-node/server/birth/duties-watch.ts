@@ -48,7 +48,7 @@ export class DutiesWatch {
     if (found === null) return;
     this.#identity = found.identity;
     if (found.identity !== null && found.file === null) {
-      this.#logger.warn({ path: this.#path }, 'the file of duties is damaged or of a later release, and is ignored');
+      this.#logger.warn({ path: this.#path }, 'the duties file is damaged or from a later release, and is ignored');
       return;
     }
     this.#file = found.file;

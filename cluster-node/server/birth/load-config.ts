@@ -63,7 +63,7 @@ export function loadConfig(path: string): LoadedConfig {
   const adminSocket = at(config.adminSocket);
   if (Buffer.byteLength(adminSocket) > MAX_SOCKET_PATH_BYTES)
     throw new ConfigError(
-      `${path}: adminSocket: ${adminSocket} is longer than ${MAX_SOCKET_PATH_BYTES} bytes; choose a shorter folder`,
+      `${path}: adminSocket: ${adminSocket} is longer than ${MAX_SOCKET_PATH_BYTES} bytes; choose a shorter path`,
     );
   const certificates = loadCertificates(path, config.tls);
   return {
@@ -114,5 +114,7 @@ function parseConfig(path: string): NodeConfig {
   }
   const result = nodeConfigSchema.safeParse(parsed);
   if (result.success) return result.data;
-  throw new ConfigError(`${path} is no node configuration:\n${z.prettifyError(result.error)}`, { cause: result.error });
+  throw new ConfigError(`${path} is not a valid node configuration:\n${z.prettifyError(result.error)}`, {
+    cause: result.error,
+  });
 }

@@ -220,7 +220,7 @@ function parse<T>({ where }: PemFile, what: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new CertificateError(`${where} is no ${what} in PEM form: ${(cause as Error).message}`, { cause });
+    throw new CertificateError(`${where} is not a ${what} in PEM format: ${(cause as Error).message}`, { cause });
   }
 }
 

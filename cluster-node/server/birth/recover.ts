@@ -64,15 +64,15 @@ export async function recoverNode(parts: {
     machine: new KeyValueMachine(snapshotRule ?? undefined),
     configuration: firstConfiguration(members),
   };
-  onProgress('it reads its newest snapshot');
+  onProgress('it is reading its newest snapshot');
   let state: InstalledState = (await snapshots.loadNewest()) ?? first;
   if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
   const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
   if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
     const minSlot = Math.max(storage.firstSlot - 1, 1);
     const why = isFromPeer
-      ? 'this node built a state twice that was not the majority’s'
-      : 'the log begins later than the snapshots here reach';
+      ? 'the state of this node has differed from the majority twice'
+      : 'there is a gap between the local snapshots and the start of the log';
     state = await fetchState(minSlot, why);
   }
   if (isAheadOfLog(state.machine.appliedUpTo, storage.recovered))
@@ -85,14 +85,14 @@ export async function recoverNode(parts: {
     const work = parts.work.begin('replay', Math.max(0, lastSlot - fromSlot));
     const onSlot = (slot: Slot) => {
       work.done = slot - fromSlot;
-      onProgress(`it executes its log: slot ${slot} of ${lastSlot}`);
+      onProgress(`it is replaying its log: slot ${slot} of ${lastSlot}`);
     };
     return withSlabsReady(() => replay(storage, state, { checksums, onSlot }));
   };
   const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
     // Damaged entries below a snapshot matter only when the snapshot is gone.
     if (!(error instanceof EntryDamagedError)) throw error;
-    state = await fetchState(error.slot, `the snapshot above it is gone: ${error.message}`);
+    state = await fetchState(error.slot, `the snapshot that covered a damaged entry is missing: ${error.message}`);
     return execute();
   });
   if (quarantine !== null) await leaveQuarantine(loaded.dataDir, quarantine);
@@ -107,7 +107,7 @@ export async function recoverNode(parts: {
   };
 
   async function fetchState(minSlot: Slot, why: string): Promise<InstalledState> {
-    onProgress(`it fetches a snapshot of slot ${minSlot} or later from a peer, because ${why}`);
+    onProgress(`it is fetching a snapshot of slot ${minSlot} or later from a peer, because ${why}`);
     logger.warn({ minSlot }, `fetching a snapshot from a peer, because ${why}`);
     const fetched = await parts.fetch(minSlot);
     await storage.installSnapshot(fetched.machine.appliedUpTo);

@@ -37,7 +37,7 @@ export async function plantSeed({
   const { decidedUpTo, accepted } = storage.recovered;
   const isBlank = storage.firstSlot === 1 && decidedUpTo === 0 && accepted.length === 0;
   if (isBlank && (await store.latest()).snapshot === null) {
-    onProgress('it reads the snapshot that the cluster begins with');
+    onProgress('it is reading the initial snapshot of the cluster');
     const machine = await read(seed, work);
     const first = firstConfiguration(config.members);
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
@@ -58,20 +58,20 @@ async function read({ path, slot, sha256, revisionBump }: Seed, work: WorkMeter)
   } catch (cause) {
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
-  if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 is not the one of the configuration');
+  if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 does not match the configuration');
   const machine = await machineOfSeed(path, revisionBump, work.begin('import', checked.total)).catch((cause: Error) => {
     throw unusable(path, `its content is refused: ${cause.message}`, cause);
   });
   // An earlier release may have begun the generation at slot 0.
   if (slot === 1) leaveSlotZero(machine);
-  if (machine.appliedUpTo !== slot) throw unusable(path, `it is of slot ${machine.appliedUpTo}, not ${slot}`);
+  if (machine.appliedUpTo !== slot) throw unusable(path, `it is at slot ${machine.appliedUpTo}, not ${slot}`);
   return machine;
 }
 
 function unusable(path: string, what: string, cause?: Error): DataDamagedError {
   return new DataDamagedError(
-    `this node must begin with the snapshot ${path}, and ${what}. It does not start without: it would contradict the others. ` +
-      `If it never ran, put the file there again; else replace the node: ${WHEN_REPLACED}.`,
+    `this node must start from the snapshot ${path}, but ${what}. Without the snapshot it would contradict the other nodes, so it does not start. ` +
+      `If it never ran, put the file back; otherwise replace the node: ${WHEN_REPLACED}.`,
     cause && { cause },
   );
 }
@@ -80,6 +80,6 @@ function unusable(path: string, what: string, cause?: Error): DataDamagedError {
 export function refuseLessThanSeed(seed: Seed | null, appliedUpTo: number): void {
   if (seed === null || appliedUpTo >= seed.slot) return;
   throw new DataDamagedError(
-    `this cluster begins with slot ${seed.slot}, and what this node has reaches slot ${appliedUpTo} only: it must not vote. Replace it: ${WHEN_REPLACED}.`,
+    `this cluster starts at slot ${seed.slot}, but this node's data only reaches slot ${appliedUpTo}: it must not vote. Replace it: ${WHEN_REPLACED}.`,
   );
 }

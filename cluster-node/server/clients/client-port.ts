@@ -45,7 +45,7 @@ const TIME_TO_ANSWER_MS = 250;
 
 export const activatedAlarm = {
   kind: 'activated',
-  text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm ends it',
+  text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm clears it',
 } as const;
 
 export interface ClientPortParts {

@@ -117,7 +117,7 @@ export class ServingWatch {
     if (!isBroken(state) && !isBroken(before)) return;
     const { membership, recorder, logger } = this.#parts;
     const port = `the client port of ${membership.nameOf(memberSlot)} (${address}:${clientPort})`;
-    const text = state === 'ok' ? `reaches ${port} again` : `gets no answer from ${port}: ${state}`;
+    const text = state === 'ok' ? `reaches ${port} again` : `gets no response from ${port}: ${state}`;
     recorder.event({ kind: 'pathChanged', memberSlot, text });
     logger[state === 'ok' ? 'info' : 'warn']({ event: 'pathChanged' }, text);
   }

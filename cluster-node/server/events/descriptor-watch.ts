@@ -39,11 +39,11 @@ export class DescriptorWatch {
     clients.on('drop', () => {
       if (clients.maxConnections === this.#mostConnections) return;
       const text =
-        `file descriptors are short: new connections are refused, because the limit on open files leaves room for ` +
+        `file descriptors are running out: new connections are refused, because the limit on open files allows only ` +
         `${clients.maxConnections} clients. Find the client that keeps connections open, or raise the limit (LimitNOFILE, ulimit -n)`;
       alarms.raiseFor(
         { kind: 'descriptorsShort', text },
-        { ms: QUIET_MS, overText: 'no more connections are refused' },
+        { ms: QUIET_MS, overText: 'connections are no longer refused' },
       );
     });
   }

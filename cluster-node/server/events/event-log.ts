@@ -49,7 +49,7 @@ export class EventLog {
     const leftOut = this.#complaints.next();
     if (leftOut === null) return;
     this.record(
-      leftOut === 0 ? event : { ...event, text: `${event.text} (${leftOut} complaints were left out before)` },
+      leftOut === 0 ? event : { ...event, text: `${event.text} (${leftOut} earlier warnings were suppressed)` },
     );
   }
 

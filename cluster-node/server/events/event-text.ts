@@ -7,26 +7,30 @@ import type { CoreEvent } from '../../paxos/interface.ts';
 type Told = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
 const stepDownReasons = {
-  noQuorum: 'it does not hear a quorum any more',
+  noQuorum: 'it lost contact with a quorum',
   higherBallot: 'it saw a higher ballot',
-  transfer: 'it handed leadership over',
+  transfer: 'it transferred leadership',
   reconfigured: 'its configuration has ended',
 } as const;
 
 const electionReasons = {
   noLeader: 'it knows of no working leader',
-  transfer: 'leadership is being handed to it',
-  reconfigured: 'it led the configuration before',
+  transfer: 'leadership is being transferred to it',
+  reconfigured: 'it was the leader of the previous configuration',
 } as const;
 
 const changeTexts = {
   addLearner: 'add a learner',
-  promote: 'make a learner a voter',
+  promote: 'promote a learner',
   remove: 'remove a member',
   setQuorums: 'change the quorums',
 } as const;
 
-const healthTexts = { slowDisk: 'its disk is slow', slowLoop: 'its event loop is late', diskFull: 'its disk is full' };
+const healthTexts = {
+  slowDisk: 'its disk is slow',
+  slowLoop: 'its event loop is lagging',
+  diskFull: 'its disk is full',
+};
 
 /** `nameOf` returns a member's display name. */
 export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => string): Told {
@@ -53,7 +57,7 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
         kind: event.kind,
         ballot: null,
         memberSlot: event.target,
-        text: `could not hand leadership to ${nameOf(event.target)}: ${event.reason}`,
+        text: `could not transfer leadership to ${nameOf(event.target)}: ${event.reason}`,
       };
     case 'configurationChanged': {
       const { configId, members } = event.configuration;
@@ -66,21 +70,21 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
       return { kind: event.kind, ballot: null, memberSlot: null, text };
     }
     case 'handingOver': {
-      const text = `hands leadership to ${nameOf(event.target)}: ${healthTexts[event.reason]}`;
+      const text = `is transferring leadership to ${nameOf(event.target)}: ${healthTexts[event.reason]}`;
       return { kind: event.kind, ballot: null, memberSlot: event.target, text };
     }
     case 'absurdPromise': {
       const text =
-        `the promise of ${nameOf(event.from)} was dropped: it names slot ${event.slot}, far above all others that it has. ` +
-        'Inspect its data folder; if this continues, replace the node';
+        `the promise of ${nameOf(event.from)} was dropped: it names slot ${event.slot}, far above all its other slots. ` +
+        'Inspect its data directory; if this continues, replace the node';
       return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
     }
     case 'contradicted': {
-      const text = `${nameOf(event.from)} has decided another value in slot ${event.slot} than this node has accepted since`;
+      const text = `${nameOf(event.from)} has decided a value in slot ${event.slot} that differs from the value this node has accepted since`;
       return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
     }
     case 'digestMismatch': {
-      const text = `the value of slot ${event.slot} came damaged from ${nameOf(event.from)} and was dropped`;
+      const text = `the value of slot ${event.slot} arrived damaged from ${nameOf(event.from)} and was dropped`;
       return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
     }
   }

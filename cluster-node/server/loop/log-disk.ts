@@ -10,7 +10,7 @@ const MAX_UNSYNCED_BYTES = 64 * 1024 * 1024;
 const outOfDescriptors = {
   kind: 'outOfDescriptors',
   text:
-    'no file descriptor is left for the log: this node votes for nothing until there is one; close connections, or raise ' +
+    'no file descriptor is left for the log: this node votes for nothing until a descriptor is available; close connections, or raise ' +
     'the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',
 } as const;
 
@@ -39,11 +39,11 @@ export class LogDisk {
     this.isFull = isStalled && !isOutOfDescriptors(error);
     if (!isStalled) {
       alarms.clear({ kind: 'outOfDescriptors', text: 'the log has a file descriptor again' });
-      return alarms.clear({ kind: 'diskFull', text: `there is room for the log in ${dataDir} again` });
+      return alarms.clear({ kind: 'diskFull', text: `there is free space for the log in ${dataDir} again` });
     }
     if (!this.isFull) return alarms.raise(outOfDescriptors);
     logger.error({ err: error }, `no space left for the log in ${dataDir}`);
-    const text = `no space left for the log in ${dataDir}: this node votes for nothing until there is room; free some space`;
+    const text = `no space left for the log in ${dataDir}: this node votes for nothing until space is available; free some space`;
     alarms.raise({ kind: 'diskFull', text });
   }
 }

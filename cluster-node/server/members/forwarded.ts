@@ -16,7 +16,7 @@ export function flawOf({ request, value }: Forward): string | null {
     return `its value has ${value.length} bytes; at most ${MAX_VALUE_BYTES} are allowed`;
   try {
     const { request: inside, acknowledgedBelow } = decodeCommand(value);
-    if (acknowledgedBelow > inside.sequence) return 'it marks requests as finished that are later than itself';
+    if (acknowledgedBelow > inside.sequence) return 'it marks later requests as finished';
     const isSame =
       inside.origin === request.origin && inside.boot === request.boot && inside.sequence === request.sequence;
     return isSame ? null : 'the request that it names is not the one in its value';

@@ -31,7 +31,7 @@ test('a second hand-over is refused and the first goes on to its end', async () 
   const { handover, submitted, tell, change } = leading();
   const first = handover.to(2, 10_000);
   expect(handover.underWay).not.toBeNull();
-  const refused = { outcome: 'failed', believedLeader: 1, reason: 'a hand-over to node-2 is under way' };
+  const refused = { outcome: 'failed', believedLeader: 1, reason: 'a leadership transfer to node-2 is in progress' };
   expect(await handover.to(3, 10_000)).toEqual(refused);
   tell({ kind: 'transferFailed', target: 3, reason: 'of another one' });
   change({ believedLeader: 2, role: 'follower' });
@@ -46,7 +46,7 @@ test('a hand-over whose target stood for election and failed ends when this node
   const handingOver = handover.to(2, 10_000);
   tell({ kind: 'steppedDown', ballot: 1025, reason: 'transfer' });
   tell({ kind: 'leaderChanged', leader: 1, ballot: 3073 });
-  const reason = 'node-2 did not take over, node-1 leads again';
+  const reason = 'node-2 did not take over; node-1 is the leader again';
   expect(await handingOver).toEqual({ outcome: 'failed', believedLeader: 1, reason });
 });
 
@@ -54,7 +54,10 @@ test('a hand-over that the core still follows after its caller gave up refuses t
   const { handover, tell, change } = leading();
   expect(await handover.to(2, 1)).toMatchObject({ outcome: 'unknown' });
   change({ transferTarget: 2 });
-  expect(await handover.to(3, 1)).toMatchObject({ outcome: 'failed', reason: 'a hand-over to node-2 is under way' });
+  expect(await handover.to(3, 1)).toMatchObject({
+    outcome: 'failed',
+    reason: 'a leadership transfer to node-2 is in progress',
+  });
   change({ transferTarget: 0 });
   const third = handover.to(3, 10_000);
   tell({ kind: 'transferFailed', target: 3, reason: 'the target is not connected' });

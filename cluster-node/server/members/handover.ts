@@ -36,14 +36,18 @@ export class Handover {
     const { self, status, nameOf } = this.#parts;
     const { role, believedLeader, transferTarget } = status();
     if (role !== 'leader') {
-      const reason = believedLeader === 0 ? 'no leader is known here' : `${nameOf(believedLeader)} leads`;
+      const reason = believedLeader === 0 ? 'this node knows of no leader' : `${nameOf(believedLeader)} is the leader`;
       return { outcome: 'notLeader', believedLeader, reason };
     }
     if (target === self)
-      return { outcome: 'transferred', believedLeader: self, reason: `${nameOf(self)} leads already` };
+      return { outcome: 'transferred', believedLeader: self, reason: `${nameOf(self)} is already the leader` };
     const busyWith = this.#underWay?.target ?? transferTarget;
     if (busyWith !== 0)
-      return { outcome: 'failed', believedLeader, reason: `a hand-over to ${nameOf(busyWith)} is under way` };
+      return {
+        outcome: 'failed',
+        believedLeader,
+        reason: `a leadership transfer to ${nameOf(busyWith)} is in progress`,
+      };
     const outcome = this.#follow(target, timeoutMs);
     this.#underWay = { target, outcome };
     try {
@@ -62,16 +66,16 @@ export class Handover {
         resolve({ outcome, believedLeader: status().believedLeader, reason });
       };
       const timer = setTimeout(
-        () => finish('unknown', `nothing was decided about it within ${timeoutMs} ms; look at who leads`),
+        () => finish('unknown', `the outcome was still unknown after ${timeoutMs} ms; check which node is the leader`),
         timeoutMs,
       );
       const stopListening = onEvent((event) => {
         if (event.kind === 'transferFailed' && event.target === target) finish('failed', event.reason);
         if (event.kind !== 'leaderChanged' || event.leader === 0) return;
-        if (event.leader === target) finish('transferred', `${nameOf(target)} leads`);
+        if (event.leader === target) finish('transferred', `${nameOf(target)} is the leader`);
         else if (event.leader === self)
-          finish('failed', `${nameOf(target)} did not take over, ${nameOf(self)} leads again`);
-        else finish('failed', `${nameOf(event.leader)} leads instead`);
+          finish('failed', `${nameOf(target)} did not take over; ${nameOf(self)} is the leader again`);
+        else finish('failed', `${nameOf(event.leader)} became the leader instead`);
       });
       submit({ kind: 'transfer', target });
     });

@@ -35,7 +35,7 @@ export class LeaderPlacement {
       electionTimeoutMs,
       condition: () => ({ health: this.health, hasFault: parts.hasFault(), isStrained: parts.isStrained() }),
       handOver: (target) => {
-        const text = `hands leadership to ${parts.nameOf(target)}: the cluster prefers site ${site}`;
+        const text = `is transferring leadership to ${parts.nameOf(target)}: the cluster prefers site ${site}`;
         parts.eventLog.record({ kind: 'handingOver', memberSlot: target, text });
         void parts.handover.to(target, 2 * electionTimeoutMs);
       },

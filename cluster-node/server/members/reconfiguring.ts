@@ -31,7 +31,7 @@ export class Reconfiguring {
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    if (this.#isUnderWay) return this.#outcome(busy('another change of the configuration is in progress at this node'));
+    if (this.#isUnderWay) return this.#outcome(busy('another configuration change is in progress on this node'));
     this.#isUnderWay = true;
     try {
       return await this.#follow(change, timeoutMs);
@@ -49,7 +49,7 @@ export class Reconfiguring {
         stopListening();
         resolve(this.#outcome(verdict));
       };
-      const late = `it was not decided within ${timeoutMs} ms and may still be; ask for the configuration before trying again`;
+      const late = `it was not decided within ${timeoutMs} ms but may still take effect; check the configuration before trying again`;
       const timer = setTimeout(() => finish({ outcome: 'unknown', reason: late }), timeoutMs);
       const stopListening = onEvent((event) => {
         if (event.kind === 'reconfigureRefused' && event.change === change) {

@@ -58,7 +58,7 @@ export class Revocations {
     const text = JSON.stringify({ revoked: certificates.revoked });
     this.#writing = this.#writing
       .then(() => writeFileDurably(this.#path, Buffer.from(text)))
-      .catch((error: unknown) => logger.warn({ err: error }, 'revoked certificates not noted'));
+      .catch((error: unknown) => logger.warn({ err: error }, 'could not save the revoked certificates'));
     return this.#writing;
   }
 }

@@ -12,8 +12,8 @@ export class OutboundError extends Error {
 }
 
 const causes: readonly (readonly [codes: RegExp, kind: OutboundCause, words: string])[] = [
-  [/^(ENOTFOUND|EAI_)/, 'unknownName', 'its name is not found'],
-  [/^E(HOSTUNREACH|NETUNREACH|TIMEDOUT)$/, 'unreachable', 'the network does not reach it'],
+  [/^(ENOTFOUND|EAI_)/, 'unknownName', 'its host name does not resolve'],
+  [/^E(HOSTUNREACH|NETUNREACH|TIMEDOUT)$/, 'unreachable', 'it is unreachable'],
   [/^ECONNREFUSED$/, 'refused', 'it refused the connection'],
   [/^(ECONNRESET|EPIPE|ERR_STREAM_PREMATURE_CLOSE)$/, 'closed', 'it closed the connection'],
   [/SELF_SIGNED|^UNABLE_TO_|^CERT_(UNTRUSTED|SIGNATURE)/, 'untrusted', 'its certificate is from an unknown CA'],
@@ -21,7 +21,7 @@ const causes: readonly (readonly [codes: RegExp, kind: OutboundCause, words: str
   [/^CERT_HAS_EXPIRED$/, 'expired', 'its certificate has expired'],
   [/^CERT_NOT_YET_VALID$/, 'expired', 'its certificate is not valid yet'],
   [/^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/, 'notTls', 'it does not speak TLS on this port'],
-  [/^HPE_/, 'unknown', 'its answer is not HTTP'],
+  [/^HPE_/, 'unknown', 'its response is not HTTP'],
 ];
 
 /** For an error of a socket, a TLS handshake or an answer's body. */

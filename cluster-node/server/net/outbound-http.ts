@@ -72,10 +72,10 @@ export async function outboundRequest(url: URL, options: OutboundRequest): Promi
     });
     let waiting: { destroy(error: Error): void } = sent;
     (socket ?? sent).setTimeout(silenceMs, () =>
-      waiting.destroy(new OutboundError('silent', `no answer for ${formatDuration(silenceMs)}`)),
+      waiting.destroy(new OutboundError('silent', `no response for ${formatDuration(silenceMs)}`)),
     );
     sent.on('response', resolve).on('error', (error) => reject(outboundErrorOf(error)));
-    sent.on('close', () => reject(new OutboundError('closed', 'it closed the connection without an answer')));
+    sent.on('close', () => reject(new OutboundError('closed', 'it closed the connection without a response')));
     // A refusal may come before the body is sent, and says more than the broken pipe after it.
     if (options.body) pipeline(watched(options.body, reject), sent).catch(() => undefined);
     else sent.end();
@@ -153,5 +153,5 @@ function refusalBy({ url, user }: ReachedProxy, status: number): OutboundError {
   // Tinyproxy answers a wrong password with 401.
   if (status === 407 || status === 401)
     return new OutboundError('proxyLogin', saying(user === undefined ? 'needs a login' : 'refused the login'));
-  return new OutboundError('proxyRefused', saying(status >= 500 ? 'does not reach it' : 'does not allow it'));
+  return new OutboundError('proxyRefused', saying(status >= 500 ? 'cannot reach it' : 'does not allow it'));
 }

@@ -12,7 +12,7 @@ it('asks for patience with what it is at, until it is ready', () => {
   expect(sent).toEqual(['EXTEND_TIMEOUT_USEC=30000000', 'STATUS=it executes its log']);
   manager.ready();
   vi.advanceTimersByTime(60_000);
-  expect(sent.slice(2)).toEqual(['STATUS=it answers', 'READY=1']);
+  expect(sent.slice(2)).toEqual(['STATUS=it is running', 'READY=1']);
 });
 
 it('gives signs of life no more often than is needed', () => {

@@ -27,7 +27,7 @@ const nobody: ServiceManager = {
 /** `env` is the environment that the service manager gave this process. */
 export function serviceManagerOf(env: NodeJS.ProcessEnv, logger: Logger): ServiceManager {
   if (!env['NOTIFY_SOCKET']) return nobody;
-  const channel = new NotifyChannel((error) => logger.warn({ err: error }, 'systemd cannot be told how this node is'));
+  const channel = new NotifyChannel((error) => logger.warn({ err: error }, 'cannot report the node status to systemd'));
   return systemd((...message) => channel.send(...message), beatMsOf(env));
 }
 
@@ -53,7 +53,7 @@ export function systemd(send: (...assignments: [string, string?]) => void, beatM
     },
     ready: () => {
       clearInterval(patience);
-      send('STATUS=it answers');
+      send('STATUS=it is running');
       isReady = true;
       send('READY=1');
     },
@@ -67,7 +67,7 @@ export function systemd(send: (...assignments: [string, string?]) => void, beatM
     stopping: () => {
       clearInterval(patience);
       isReady = false;
-      send('STATUS=it stops');
+      send('STATUS=it is stopping');
       send('STOPPING=1');
     },
   };

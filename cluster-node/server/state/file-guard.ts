@@ -92,7 +92,7 @@ export class FileGuard {
     } catch (error) {
       const systemError = systemErrorOf(error);
       if (systemError && isDenied(systemError)) {
-        const text = `it has no permission for its data (${systemErrorInWords(systemError)}). Give it back (chown, chmod), and do not restart it`;
+        const text = `it has no permission to access its data (${systemErrorInWords(systemError)}). Restore the permissions (chown, chmod), and do not restart the node`;
         alarms.raise({ kind: 'filesLost', text, systemError });
       } else this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
       return this.#loss.isOfState;
@@ -100,7 +100,7 @@ export class FileGuard {
     const { what, isOfState } = this.#loss;
     this.#loss = null;
     alarms.clear({ kind: 'filesLost', text: 'the state is durable again' });
-    const text = `${what}. The node has written ${isOfState ? 'its state' : 'them'} again and lost nothing. Keep jobs that tidy up or rotate logs out of this folder`;
+    const text = `${what}. The node has written ${isOfState ? 'its state' : 'them'} again and lost nothing. Exclude this directory from cleanup and log rotation jobs`;
     alarms.raiseFor({ kind: 'filesRewritten', text }, { ms: NOTICE_MS, overText: 'no further file was lost' });
     onDurable(this.#writtenUpTo);
     return isOfState;
@@ -151,5 +151,5 @@ export class FileGuard {
 function lossText(dataDir: string, lost: readonly LostFile[]): string {
   const named = lost.slice(0, NAMED_AT_MOST).map(({ path, how }) => `${relative(dataDir, path)} ${how}`);
   const more = lost.length > NAMED_AT_MOST ? [`${lost.length - NAMED_AT_MOST} more`] : [];
-  return `files of the data in ${dataDir} were lost (${[...named, ...more].join(', ')})`;
+  return `data files in ${dataDir} were lost (${[...named, ...more].join(', ')})`;
 }

@@ -17,7 +17,10 @@ export function ownAlarm({ standing, differences, oddAt }: Compared, members: Me
   if (standing !== 'split') return null;
   const others = differences.filter(({ isOdd }) => !isOdd);
   const names = listed(others.map(({ member }) => members.nameOf(member)));
-  return { kind: 'logsSplit', text: `its log differs from that of ${names}, and no majority agrees with it: ${OUT}` };
+  return {
+    kind: 'logsSplit',
+    text: `its log differs from the log of ${names}, and no majority agrees with it: ${OUT}`,
+  };
 }
 
 /** null: the member is not known to differ from the majority. */
@@ -27,6 +30,6 @@ export function alarmAbout(
   members: Members,
 ): Alarm | null {
   const isOdd = standing !== 'odd' && differences.some(({ member, isOdd }) => member === memberSlot && isOdd);
-  const text = `the log of ${members.nameOf(memberSlot)} differs from the majority's, so it is left out`;
+  const text = `the log of ${members.nameOf(memberSlot)} differs from the majority's, so that node is excluded`;
   return isOdd ? { kind: 'peerLogDiffers', memberSlot, text } : null;
 }

@@ -237,7 +237,7 @@ export class Snapshots {
     if (this.#stop.signal.aborted) return;
     this.#retryAtMs = performance.now() + RETRY_MS;
     const next = isNoSpace(cause) ? 'free some space; ' : '';
-    const text = `${message}; ${next}it is tried again every few seconds, and the log is kept whole until then`;
+    const text = `${message}; ${next}the node retries every few seconds, and keeps the whole log until it succeeds`;
     this.#parts.alarms.raise({ kind: 'snapshotFailed', text });
   }
 
@@ -354,7 +354,7 @@ export class Snapshots {
   async loadNewest(): Promise<InstalledState | null> {
     const { store, logger } = this.#parts;
     const onDamaged = (error: Error) =>
-      logger.error({ err: error }, 'a snapshot is damaged; going on with an older one');
+      logger.error({ err: error }, 'a snapshot is damaged; continuing with an older snapshot');
     const loaded = this.#parts.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
       const state = await this.#build(counted(stream, loaded), whole);

@@ -142,16 +142,16 @@ function leastUseful(slots: readonly Slot[], ownUpTo: Slot): Slot {
 /** Describes a finding in a sentence. */
 export function findingText(finding: AuditFinding, nameOf: (member: MemberSlot) => string): string {
   const { slot } = finding.of;
-  const what = 'the whole state';
+  const what = 'the full state checksum';
   switch (finding.kind) {
     case 'split':
-      return `at slot ${slot} members differ in ${what}, and none has a majority: find the one in doubt and replace it`;
+      return `at slot ${slot} members differ in ${what}, and none has a majority: find the faulty node and replace it`;
     case 'peerIsOdd':
-      return `${nameOf(finding.member)} differs from the majority in ${what} at slot ${slot}: it builds its state again by itself; replace it if it stays so`;
+      return `${nameOf(finding.member)} differs from the majority in ${what} at slot ${slot}: it rebuilds its state automatically; replace it if the difference persists`;
     case 'agreesAgain':
-      return `${nameOf(finding.member)} agrees with the majority in ${what} at slot ${slot}`;
+      return `${nameOf(finding.member)} agrees with the majority on ${what} at slot ${slot}`;
     case 'splitIsOver':
-      return `at slot ${slot} a majority agrees in ${what}`;
+      return `at slot ${slot} a majority agrees on ${what}`;
     case 'selfIsOdd':
       return `this node differs from the majority in ${what} at slot ${slot} (${finding.of.digest}, not ${finding.majority})`;
   }

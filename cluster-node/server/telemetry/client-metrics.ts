@@ -24,7 +24,7 @@ export function putCalls(text: Exposition, meter: ClientMeter): void {
   putMethods(text, [...meter.methods.values()]);
   const { calls, refusedHandshakes, receivedBytes, sentBytes } = meter.totals();
   text.samples(
-    { name: 'synod_client_calls_total', help: 'Requests that have ended, by outcome.', type: 'counter' },
+    { name: 'synod_client_calls_total', help: 'Completed requests, by outcome.', type: 'counter' },
     outcomeNames.map((outcome) => ({ labels: { outcome }, value: calls[outcome] ?? 0 })),
   );
   text.samples(
@@ -33,7 +33,7 @@ export function putCalls(text: Exposition, meter: ClientMeter): void {
   );
   text.gauge('synod_client_connections', 'Open connections at the client port.', meter.connections);
   text.counter('etcd_network_client_grpc_received_bytes_total', 'Bytes of requests.', receivedBytes);
-  text.counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of answers.', sentBytes);
+  text.counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of responses.', sentBytes);
 }
 
 /** A path that is not watched, or not tried now, has no series. */
@@ -48,11 +48,11 @@ export function putProbes(text: Exposition, paths: readonly ProbedPath[]): void 
 
 function putMethods(text: Exposition, methods: readonly MethodMeter[]): void {
   text.samples(
-    { name: 'grpc_server_started_total', help: 'Requests that have begun, by gRPC or the gateway.', type: 'counter' },
+    { name: 'grpc_server_started_total', help: 'Requests started, through gRPC or the gateway.', type: 'counter' },
     methods.map((method) => ({ labels: labelsOf(method), value: method.started })),
   );
   text.samples(
-    { name: 'grpc_server_handled_total', help: 'Requests that have ended, by status.', type: 'counter' },
+    { name: 'grpc_server_handled_total', help: 'Completed requests, by status.', type: 'counter' },
     methods.flatMap((method) =>
       codeNames
         .filter(({ code }) => method.handled[code] || ALWAYS.has(code))
@@ -63,7 +63,7 @@ function putMethods(text: Exposition, methods: readonly MethodMeter[]): void {
     ),
   );
   text.histograms(
-    { name: 'grpc_server_handling_seconds', help: 'Time from the headers of a request to its answer.' },
+    { name: 'grpc_server_handling_seconds', help: 'Time from the headers of a request to its response.' },
     methods
       .filter(({ isTimed, started }) => isTimed && started > 0)
       .map((method) => ({ labels: labelsOf(method), reading: method.durations.read() })),

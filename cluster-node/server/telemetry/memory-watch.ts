@@ -85,7 +85,7 @@ export class MemoryWatch {
     const content = `${hasManyLeases ? `${leases} leases of ${formatBytes(leaseBytes)} and ` : ''}${versions} versions of ${keys} keys`;
     const remedy = hasManyLeases
       ? 'Revoke the leases that are not needed'
-      : 'Delete what is not needed, then compact the history (etcdctl compaction REVISION)';
+      : 'Delete unneeded keys, then compact the history (etcdctl compaction REVISION)';
     onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
   }
 

@@ -51,17 +51,17 @@ export function nodeMetrics(sources: MetricSources): string {
 function putIdentity(text: Exposition, { clusterId, self, certificatesEndAtUnixMs }: MetricSources): void {
   const { nodeId, name, memberSlot } = self;
   const labels = { cluster_id: clusterId, node_id: nodeId, node: name, member_slot: memberSlot, version: VERSION };
-  text.samples({ name: 'synod_node_info', help: 'What this node is; always 1.', type: 'gauge' }, [
+  text.samples({ name: 'synod_node_info', help: 'Information about this node; always 1.', type: 'gauge' }, [
     { labels, value: 1 },
   ]);
-  const help = 'When the first certificate of this node ends, in seconds since 1970.';
+  const help = 'When the first certificate of this node expires, in seconds since 1970.';
   text.gauge('synod_certificates_expiry_timestamp_seconds', help, certificatesEndAtUnixMs / 1000);
 }
 
 function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: MetricSources): void {
   const role = core.configuration.members.find(({ memberSlot }) => memberSlot === self.memberSlot)?.role;
   text.gauge('etcd_server_has_leader', 'Whether this node has a leader.', Number(core.believedLeader !== 0));
-  text.gauge('etcd_server_is_leader', 'Whether this node leads.', Number(core.role === 'leader'));
+  text.gauge('etcd_server_is_leader', 'Whether this node is the leader.', Number(core.role === 'leader'));
   text.gauge('etcd_server_is_learner', 'Whether this node is a learner.', Number(role === 'learner'));
   text.counter(
     'etcd_server_leader_changes_seen_total',
@@ -71,9 +71,9 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
   text.gauge('etcd_server_proposals_committed_total', 'Every slot up to this one is decided.', core.decidedUpTo);
   text.gauge('etcd_server_proposals_applied_total', 'Every slot up to this one is applied.', core.appliedUpTo);
   const pending = Math.max(core.pendingRequests, pendingCalls);
-  text.gauge('etcd_server_proposals_pending', 'Requests of clients that wait at this node.', pending);
+  text.gauge('etcd_server_proposals_pending', 'Client requests pending on this node.', pending);
   const { failedProposals } = meters.tally;
-  text.counter('etcd_server_proposals_failed_total', 'Changes that were refused or given up.', failedProposals);
+  text.counter('etcd_server_proposals_failed_total', 'Changes that were refused or abandoned.', failedProposals);
   text.gauge('synod_believed_leader', 'Member slot of the leader that the node follows; 0: none.', core.believedLeader);
   text.gauge('synod_leader_ballot', 'Ballot of the leader that the node follows.', core.leaderBallot);
   text.gauge('synod_promised_ballot', 'Highest ballot that this node has promised.', core.promised);
@@ -91,12 +91,12 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
 function putClients(text: Exposition, { meters, machine, watchers }: MetricSources): void {
   text.counter('synod_client_writes_total', 'Writes that this node has acknowledged.', meters.writesTotal);
   text.counter('synod_client_reads_total', 'Reads received by this node and answered.', meters.readsTotal);
-  const help = 'Time from a write request to its answer.';
+  const help = 'Time from a write request to its response.';
   text.histogram('synod_client_write_duration_seconds', help, meters.commitSinceStart.read());
   text.gauge('etcd_debugging_mvcc_keys_total', 'Keys.', machine.keyCount);
   text.gauge('etcd_debugging_mvcc_current_revision', 'Revision.', machine.revision);
   text.gauge('etcd_debugging_mvcc_watcher_total', 'Watchers of keys at this node.', watchers);
-  text.gauge('synod_leases', 'Leases that have not ended.', machine.leases.size);
+  text.gauge('synod_leases', 'Leases that have not expired or been revoked.', machine.leases.size);
 }
 
 function putPeers(text: Exposition, { core }: MetricSources): void {
@@ -136,7 +136,7 @@ function putLinks(text: Exposition, { self, core, meters }: MetricSources): void
       peers.map(({ id, totals }) => ({ labels: { [label]: id }, value: totals[figure] })),
     );
   text.histograms(
-    { name: 'etcd_network_peer_round_trip_time_seconds', help: 'Round trip of a heartbeat, once a second.' },
+    { name: 'etcd_network_peer_round_trip_time_seconds', help: 'Round trip of a heartbeat, once per second.' },
     peers.map(({ id, totals }) => ({ labels: { To: id }, reading: totals.roundTrips.read() })),
   );
 }
@@ -146,17 +146,21 @@ function putStorage(text: Exposition, { meters, dataBytes, isDiskFull }: MetricS
   text.histogram('etcd_disk_wal_fsync_duration_seconds', help, meters.fsyncSinceStart.read());
   const ofState = 'Time of a sync of the applied state: a snapshot is synced after every 4 MiB.';
   text.histogram('etcd_disk_backend_commit_duration_seconds', ofState, meters.snapshotSyncs.read());
-  text.gauge('synod_data_folder_bytes', 'Size of the data folder.', dataBytes);
-  text.gauge('synod_disk_full', 'Whether there is no room for the log.', Number(isDiskFull));
+  text.gauge('synod_data_folder_bytes', 'Size of the data directory.', dataBytes);
+  text.gauge('synod_disk_full', 'Whether there is no free space for the log.', Number(isDiskFull));
 }
 
 /** etcd's database is a file, and ours is in memory. Its alerts on size, growth and fragmentation use these names. */
 function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): void {
   const { totalBytes, unusedBytes, versions } = machine.held;
   const compacted = Math.max(0, machine.history.compactedUpTo);
-  text.gauge('etcd_server_quota_backend_bytes', 'Size of the store above which puts are refused.', quotaBytes);
-  text.gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory of the store: keys, history and leases.', totalBytes);
-  text.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Memory of the store without gaps.', totalBytes - unusedBytes);
+  text.gauge('etcd_server_quota_backend_bytes', 'Size of the database above which puts are refused.', quotaBytes);
+  text.gauge('etcd_mvcc_db_total_size_in_bytes', 'Database memory: keys, history and leases.', totalBytes);
+  text.gauge(
+    'etcd_mvcc_db_total_size_in_use_in_bytes',
+    'Database memory, excluding fragmentation.',
+    totalBytes - unusedBytes,
+  );
   text.gauge('etcd_debugging_mvcc_compact_revision', 'Revision of the last compaction; 0: none.', compacted);
   text.gauge('synod_versions', 'Versions of keys in memory.', versions);
 }
@@ -166,5 +170,5 @@ function putProcess(text: Exposition, { meters }: MetricSources): void {
   const { user, system } = process.cpuUsage();
   text.counter('process_cpu_seconds_total', 'CPU time used.', (user + system) / 1e6);
   text.gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());
-  text.gauge('process_start_time_seconds', 'Start, in seconds since 1970.', meters.startedAtUnixMs / 1000);
+  text.gauge('process_start_time_seconds', 'Process start time, in seconds since 1970.', meters.startedAtUnixMs / 1000);
 }

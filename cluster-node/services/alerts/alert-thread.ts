@@ -93,7 +93,7 @@ export class AlertThread {
 
   async #test({ id, testId, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
     const tests = this.#tests.get(testId) ?? this.#beginTest(testId, only);
-    const late = sleep(SEND_WITHIN_MS, { failure: 'no answer yet', cause: 'waiting' } as const, { ref: false });
+    const late = sleep(SEND_WITHIN_MS, { failure: 'no response yet', cause: 'waiting' } as const, { ref: false });
     const results = [...tests].map(async ([receiver, test]) => ({ receiver, ...(await Promise.race([test, late])) }));
     this.#post({ kind: 'tested', id, results: await Promise.all(results) });
   }
@@ -108,7 +108,7 @@ export class AlertThread {
 
   async #sendTest(receiver: Receiver): Promise<AlertTest> {
     if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
-      return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
+      return { receiver: receiver.name, failure: 'heartbeats are not sent while clients are not served' };
     const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
     this.#alerter.noteTest(receiver.name, failure);
     return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };

@@ -51,10 +51,10 @@ const answering = (text: string) => serve((socket) => socket.once('data', () => 
 
 test('a redirect is not followed, and an answer is never quoted', async () => {
   const port = await answering(`HTTP/1.1 302 ${SECRET}\r\nLocation: http://127.0.0.1/${SECRET}\r\n\r\n${SECRET}`);
-  expect(await post(port)).toBe('it answered with HTTP status 302');
-  expect(await post(await answering(`${SECRET}\r\n\r\n`))).toBe('its answer is not HTTP (HPE_INVALID_CONSTANT)');
+  expect(await post(port)).toBe('it responded with HTTP status 302');
+  expect(await post(await answering(`${SECRET}\r\n\r\n`))).toBe('its response is not HTTP (HPE_INVALID_CONSTANT)');
   expect(await mail(await serve((socket) => socket.write(`554 ${SECRET}\r\n`)))).toBe(
-    'its answer is not the expected one (SMTP 554)',
+    'it sent an unexpected response (SMTP 554)',
   );
 });
 
@@ -75,7 +75,10 @@ test('an answer without an end is not read', async () => {
 
 test('a receiver that says nothing is given up', async () => {
   const port = await serve(() => undefined);
-  expect([await post(port, 50), await mail(port, 50)]).toEqual(['no answer within 50 ms', 'no answer within 50 ms']);
+  expect([await post(port, 50), await mail(port, 50)]).toEqual([
+    'no response within 50 ms',
+    'no response within 50 ms',
+  ]);
 });
 
 test('a mail server without STARTTLS never gets the password', async () => {

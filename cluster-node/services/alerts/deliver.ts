@@ -47,7 +47,7 @@ export async function deliver(
     };
     return await sendMail(receiver, { ...mail, password: secret, onConnected: checkOnConnection(delivery) }, signal);
   } catch (error) {
-    if (signal.aborted) return undelivered('silent', `no answer within ${formatDuration(withinMs)}`);
+    if (signal.aborted) return undelivered('silent', `no response within ${formatDuration(withinMs)}`);
     const { kind, message } = outboundErrorOf(error);
     return undelivered(kind, message);
   }
@@ -78,8 +78,8 @@ async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSig
   if (status >= 200 && status < 300) return null;
   // Without a tunnel, a proxy's own refusal looks like the receiver's.
   if (proxy && url.protocol === 'http:' && takesProxy(url, proxy) && (status === 403 || status >= 500))
-    return undelivered('proxyRefused', `it or the proxy ${proxy.url} answered with HTTP status ${status}`);
-  return undelivered(causeOf(status, receiver), `it answered with HTTP status ${status}`);
+    return undelivered('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
+  return undelivered(causeOf(status, receiver), `it responded with HTTP status ${status}`);
 }
 
 function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: Delivery): { url: URL; json?: object } {

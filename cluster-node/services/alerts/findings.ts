@@ -167,7 +167,7 @@ function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
   const own = members.find(({ memberSlot }) => memberSlot === self);
   const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
   if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
-  const text = `${own.name} hears no other node, and accepts no writes. It cannot tell whether they are down or the network fails.`;
+  const text = `${own.name} has lost contact with all other nodes and accepts no writes. It cannot determine whether they are down or the network has failed.`;
   return {
     text: [text, ...circumstancesIn(verdict)].join(' '),
     cause: 'nodeIsolated',
@@ -187,7 +187,7 @@ function circumstancesIn({ findings }: Verdict): string[] {
   const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
   return [
     ...findings.filter(({ condition }) => condition === 'faultInjected').map(({ text }) => text[0]),
-    ...(busy.length > 0 ? [`CPU is short at ${listed(busy)}.`] : []),
+    ...(busy.length > 0 ? [`CPU is overloaded on ${listed(busy)}.`] : []),
   ];
 }
 

@@ -111,14 +111,14 @@ function failureOf(error: MailError): SendFailure {
   const { code = '', originalCode, command, response, responseCode } = error;
   if (response !== undefined) {
     const other =
-      command === 'EHLO' || command === 'HELO' ? 'it refused the greeting' : 'its answer is not the expected one';
+      command === 'EHLO' || command === 'HELO' ? 'it refused the greeting' : 'it sent an unexpected response';
     const [cause, words] = refusals[code] ?? ['unknown', other];
     return undelivered(
       responseCode === 530 ? 'mailLogin' : cause,
       responseCode ? `${words} (SMTP ${responseCode})` : words,
     );
   }
-  if (code === 'ETIMEDOUT') return undelivered('silent', `no answer for ${formatDuration(GREETING_MS)} or more`);
+  if (code === 'ETIMEDOUT') return undelivered('silent', `no response for ${formatDuration(GREETING_MS)} or more`);
   if (code === 'ECONNECTION') return undelivered('closed', 'it closed the connection');
   const { kind, message } = outboundErrorOf(originalCode === undefined ? error : { code: originalCode });
   return undelivered(kind, message);

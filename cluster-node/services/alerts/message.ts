@@ -45,7 +45,8 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
   const { kind, level } = conditionOf(alert);
   const row = conditions[alert.finding ?? alert.condition];
   const [todo, runbook] = [(alert.cause && adviceOf(conditions[alert.cause])) ?? adviceOf(row), row.runbook];
-  const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
+  const missed =
+    missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${timeOf(missedSinceUnixMs)}.`;
   const lines =
     endedAtUnixMs === null
       ? [
@@ -56,7 +57,7 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
           todo ? `What to do: ${todo}${runbook ? ` See: synod runbook ${runbook}` : ''}` : '',
         ]
       : [
-          wasCutOff ? 'It was no outage: one node was cut off, and the others kept their quorum.' : '',
+          wasCutOff ? 'This was not an outage: one node was cut off, and the others kept their quorum.' : '',
           of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
           where && `Where: ${where}`,
           `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roughly(endedAtUnixMs - sinceUnixMs))})`,
@@ -85,7 +86,7 @@ export function testItem({ cluster, clusterId, node }: Sender, unixMs: number): 
     isMissed: false,
     labels: { alertname: 'SynodTest', severity: 'info', cluster, cluster_id: clusterId, subject: node },
     summary: `A test from ${node} of ${cluster}`,
-    lines: ['This node can send alerts here. There is nothing to do.'],
+    lines: ['This node can send alerts here. No action is needed.'],
     sinceUnixMs: unixMs,
     endedAtUnixMs: null,
   };

@@ -143,7 +143,7 @@ export class NodeAlerts {
   }
 
   #onEnded(cause: unknown): void {
-    const reason = 'the thread for alerts has ended, and starts again';
+    const reason = 'the alert thread exited and is restarting';
     this.#parts.logger.error({ err: cause }, reason);
     const receivers = this.#configured?.settings.receivers ?? [];
     this.status = {

@@ -91,7 +91,7 @@ test('nodes that hear nobody blame nobody, and their pages have one identity', a
     ['node-2'],
     ['node-3'],
   ]);
-  expect(items[0]?.lines.join()).toMatch(/^node-1 hears no other node.*MTU/);
+  expect(items[0]?.lines.join()).toMatch(/^node-1 has lost contact with all other nodes.*MTU/);
   const otherKind = items.map((item) => ({ ...item, labels: { ...item.labels, alertname: 'SynodClientsNotServed' } }));
   expect(new Set([...items, ...otherKind].map(fingerprintOf)).size).toBe(1);
 });
@@ -100,7 +100,9 @@ test('a page names a busy host and an injected fault', async () => {
   const site = await calm();
   site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 }, isHostBusy: true }).set(2, { holdsFault: true });
   await site.run(30);
-  expect(site.messages[0]?.notices[0]?.alert.text).toMatch(/fault is active: at node-2\. CPU is short at node-1\.$/);
+  expect(site.messages[0]?.notices[0]?.alert.text).toMatch(
+    /fault is active: at node-2\. CPU is overloaded on node-1\.$/,
+  );
 });
 
 test('each of several long outages pages', async () => {
@@ -115,7 +117,7 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which 
   await freeze(site, slots, [7, 9, 3]);
   expect(told(site)).toEqual([]);
   await freeze(site, slots, [7, 9, 5]);
-  const recurring = '+ orders had no quorum again and again';
+  const recurring = '+ orders had no quorum repeatedly';
   expect(told(site)).toEqual([recurring]);
   await freeze(site, slots, [20, 60]);
   expect(told(site)).toEqual([recurring, ...OF_LONE_NODE]);
@@ -150,7 +152,7 @@ test.each([
 test('a node that is down for just under a minute in every two is reported', async () => {
   const site = await calm();
   await freeze(site, [3], [55, 65, 6]);
-  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not answer again and again');
+  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not respond repeatedly');
 });
 
 test('a full disk pages nobody, and travels under the name that earlier releases know', async () => {
@@ -169,7 +171,7 @@ test('a node whose cable flaps pages nobody', async () => {
     await site.run(9);
   }
   expect(told(site)).toEqual([]);
-  expect(told(site, 'warning')).toContain('+ node-1 of orders did not answer again and again');
+  expect(told(site, 'warning')).toContain('+ node-1 of orders did not respond repeatedly');
 });
 
 test('an outage that flickered does not count towards the next, which gets the advice of its cause', async () => {

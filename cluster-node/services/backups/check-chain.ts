@@ -35,7 +35,7 @@ export async function checkChain(store: Store, order: Order): Promise<ChainCheck
   const found =
     note?.name === newest.name
       ? await checkBackup(store, note, { ...order, known })
-      : broken(`${newest.name} is missing, or its note is damaged`);
+      : broken(`${newest.name} is missing, or its metadata file is damaged`);
   return 'kind' in found ? { ...found, backupAtUnixMs: newest.createdAtUnixMs } : { kind: 'intact', chain: found };
 }
 
@@ -93,7 +93,7 @@ async function checkPiece(
 ): Promise<Receipt | Flaw> {
   const { name, lastSlot, untilUnixMs } = piece;
   if (receipts.length === 0)
-    return outdated('a segment of the archived log has no receipt, as from an earlier release');
+    return outdated('a segment of the archived log has no receipt (earlier releases wrote none)');
   const bytes = await store.bytesOf(name);
   let matching = receipts.filter((one) => one.bytes === bytes);
   if (matching.length === 0) return broken(`${name} has ${bytes} bytes instead of ${receipts[0]?.bytes}`);

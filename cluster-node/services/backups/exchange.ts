@@ -38,7 +38,7 @@ export async function* ask(peer: Peer, tls: TlsTexts, question: z.infer<typeof q
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
   socket.on('error', () => undefined);
-  socket.setTimeout('name' in question ? STALLED_MS : ANSWER_MS, () => socket.destroy(new Error('no answer')));
+  socket.setTimeout('name' in question ? STALLED_MS : ANSWER_MS, () => socket.destroy(new Error('no response')));
   try {
     await once(socket, 'secureConnect');
     if (socket.alpnProtocol !== BACKUPS_PROTOCOL) throw new Error('it runs an earlier release');

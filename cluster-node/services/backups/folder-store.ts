@@ -115,7 +115,7 @@ export class FolderStore implements Store {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
-    if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a folder; move it away`);
+    if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a directory; move it away`);
     if (gid !== null) {
       // Each time, because 0.4.0 may have left the directory to its owner alone.
       await using directory = await open(folder, READ_ONLY);
@@ -128,7 +128,7 @@ export class FolderStore implements Store {
   async #checkRoom(): Promise<void> {
     const { bavail, bsize } = await statfs(this.location);
     if (bavail * bsize < this.#keepFreeBytes)
-      throw new Error(`${this.location} has reached the space that is kept free for the log`);
+      throw new Error(`${this.location} has no free space left except the space reserved for the log`);
   }
 
   async #fill(path: string, bytes: Bytes, gid: number | null): Promise<void> {

@@ -32,5 +32,5 @@ export async function* upToEnd(input: Bytes): AsyncIterable<Uint8Array> {
       if (bytes === null) return;
       yield bytes;
     }
-  throw new Error('the node has not given all of it');
+  throw new Error('the data from the node is incomplete');
 }

@@ -80,7 +80,7 @@ function jobIn(line: string): BackupJob {
   try {
     return backupJobSchema.parse(JSON.parse(line));
   } catch {
-    throw new Error('the job is not one that this release knows');
+    throw new Error('this release does not support the job');
   }
 }
 
@@ -169,14 +169,14 @@ async function isOnLogDisk({ kind, store, folder }: JobOf<'send' | 'sendPiece'>)
 /** Otherwise the pieces would go below a mount that has gone, and seem to be safe. */
 async function refuseEmptied(path: string, { generationId }: Piece): Promise<void> {
   await stat(join(path, pieceFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
-    throw new Error(`the earlier pieces are not in ${path}; check its mount`, { cause });
+    throw new Error(`the earlier archived segments are not in ${path}; check its mount`, { cause });
   });
 }
 
 async function deviceOf(path: string): Promise<number> {
   const { dev } = await stat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
-    throw new Error(`the folder ${path} does not exist; check its mount, or create it for the nodes' user`, {
+    throw new Error(`the directory ${path} does not exist; check its mount, or create it for the nodes' user`, {
       cause: error,
     });
   });

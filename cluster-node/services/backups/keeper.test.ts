@@ -182,7 +182,7 @@ it('makes room from the oldest on, but never with the last good one', async () =
   for (const host of site.hosts) host.roomBytes = 0;
   await site.pass(HOUR);
   expect(timesOf(site.host(2).files)).toEqual(['02 05:00']);
-  expect(site.trouble).toMatchObject({ condition: 'backupFailed', text: expect.stringContaining('its disk lacks') });
+  expect(site.trouble).toMatchObject({ condition: 'backupFailed', text: expect.stringContaining('its disk needs') });
   site.host(1).roomBytes = site.host(3).roomBytes = 3 * SIZE;
   await site.pass(25 * MINUTE);
   expect([site.trouble, site.holders(site.taken.at(-1) as BackupNote)]).toEqual([null, [1, 3]]);

@@ -49,11 +49,11 @@ export interface KeeperPort {
 /** A new cluster has nothing to lose yet, and many live for minutes only. */
 const FIRST_AFTER_MS = 900_000;
 const LOOKS_AT_REST = 10;
-const NEXT_STEP = 'Remove the cause. The nodes try again by themselves, and a test of the backups does so at once.';
+const NEXT_STEP = 'Fix the cause. The nodes retry automatically. To retry immediately, test the backups.';
 
 const failedTo: Readonly<Record<Task, string>> = {
   take: 'could not take a backup',
-  send: 'could not send the last backup to the store',
+  send: 'could not send the last backup to the destination',
   copy: 'could not keep a second copy of the last backup',
   spread: 'could not keep a second copy of an older backup',
 };
@@ -101,7 +101,7 @@ export class BackupKeeper {
     if (this.#work !== null || this.#port.nowMs() < this.#lookAtMs) return;
     this.#lookAtMs = Number.POSITIVE_INFINITY;
     const restMs = await this.#alone(() => this.#look()).catch((error: Error) => {
-      const text = `${this.#port.self.name} cannot look after backups: ${error.message}.`;
+      const text = `${this.#port.self.name} cannot manage backups: ${error.message}.`;
       if (this.#troubles.get('take') !== text) this.#port.onFailure(text);
       this.#troubles.set('take', text);
       this.#looked = { lookedAtUnixMs: this.#port.nowUnixMs(), isSettled: false };
@@ -296,7 +296,9 @@ export class BackupKeeper {
     const deletable = mayDelete ? this.#older().reduce((sum, { fileBytes }) => sum + fileBytes, 0) : 0;
     const missing = bytes - spareBytes - deletable;
     if (missing > 0)
-      throw new Error(`its disk lacks ${formatBytes(missing)} beside the space that is kept free for the log`);
+      throw new Error(
+        `its disk needs ${formatBytes(missing)} more free space, in addition to the space reserved for the log`,
+      );
     await this.#makeRoom(bytes);
   }
 
@@ -341,8 +343,8 @@ export class BackupKeeper {
     const since = last === null ? 'There is no backup' : `The last backup is ${formatDuration(roughly(ageMs))} old`;
     return {
       condition: 'backupOverdue',
-      text: `${since}, and one is due every ${formatDuration(everyMs)}.`,
-      nextStep: 'A backup needs a quorum. If the cluster has one, a test of the backups shows the cause.',
+      text: `${since}, and a backup is due every ${formatDuration(everyMs)}.`,
+      nextStep: 'A backup needs a quorum. If the cluster has a quorum, test the backups to find the cause.',
     };
   }
 }

@@ -241,7 +241,7 @@ export class NodeBackups {
       spareBytes: async () => (await this.#disk()).spareBytes - stateBytes(),
       prepare: async (bytes) => {
         const { store, recipients = [] } = this.#policy();
-        if (store === undefined) throw new Error('the store was given up');
+        if (store === undefined) throw new Error('the backup destination is no longer configured');
         const { verifier } = this.#verification;
         const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
         const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
@@ -265,7 +265,7 @@ export class NodeBackups {
       peers: () => peers().map(({ memberSlot }) => memberSlot),
       prepare: () => {
         const { store } = this.#policy();
-        if (store === undefined) throw new Error('the store was given up');
+        if (store === undefined) throw new Error('the backup destination is no longer configured');
         const job = {
           folder: loaded.dataDir,
           store: this.#reached(store),
@@ -389,7 +389,7 @@ export class NodeBackups {
 
   /** `reason` is empty if all went well. */
   #notePruning(reason: string): void {
-    const warning = `The store could not be pruned: ${reason}. Let the nodes delete there, or let the store expire old backups itself.`;
+    const warning = `The backup destination could not be pruned: ${reason}. Allow the nodes to delete files there, or configure the destination to expire old backups.`;
     if (reason !== '' && this.#pruning?.warning === undefined) this.#parts.logger.warn(warning);
     this.#pruning = { atUnixMs: Date.now(), ...(reason !== '' && { warning }) };
   }

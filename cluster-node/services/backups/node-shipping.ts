@@ -93,7 +93,8 @@ export function shipperOf(parts: ShippingParts): LogShipper {
   }
   const send = async (from: number, { slot: lastSlot, ...cut }: Cut, isFirst: boolean) => {
     const head = { ...cut, generationId, firstSlot: from, lastSlot };
-    if (lastSlot < from - 1) throw new Error(`the store has slot ${from - 1}, which this cluster has not reached`);
+    if (lastSlot < from - 1)
+      throw new Error(`the backup destination has slot ${from - 1}, which this cluster has not reached`);
     const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
     await sendToStore(
       { ...job, kind: 'sendPiece', piece: head, isFirst, sentBy: parts.self.memberSlot },

@@ -49,7 +49,7 @@ export class NodeVerification {
       if (problems !== null) return { problems, ...(reading?.isSecondHost && { verifiedBy: reading.by }) };
       await sleep(POLL_MS, null, { ref: false });
     }
-    throw new Error('The settings of the backups were changed during the test.');
+    throw new Error('The backup settings were changed during the test.');
   }
 
   #verifierOf(location: string, keyId: string): RecoveryVerifier {

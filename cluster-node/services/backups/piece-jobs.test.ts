@@ -83,7 +83,7 @@ describe.for([
   it('leaves nothing of a piece whose node dies', async () => {
     const store = await open();
     await expect(putPiece(store, { name: nameOf(1, 2) }, upToEnd([Buffer.from('3\nabc')]))).rejects.toThrow(
-      'not given all',
+      'is incomplete',
     );
     expect(await store.namesIn(FOLDER)).toEqual([]);
   });
@@ -118,17 +118,17 @@ it('sends a piece of unknown size to S3 in parts', async () => {
 it('deletes a piece that comes back changed', async () => {
   const store = new FolderStore(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
-  await expect(putPiece(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow('other bytes');
+  await expect(putPiece(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow('differs from the data written');
   expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
 it('writes no piece through a link, into a missing store, or into the space of the log', async () => {
   const [path, elsewhere] = [folder(), folder()];
   const put = (store: Store) => putPiece(store, { name: nameOf(1, 2) }, bytes);
-  await expect(put(new FolderStore(path, Number.MAX_VALUE))).rejects.toThrow('kept free for the log');
+  await expect(put(new FolderStore(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
   await expect(put(new FolderStore(join(path, 'unmounted')))).rejects.toThrow('ENOENT');
   symlinkSync(elsewhere, join(path, FOLDER));
-  await expect(put(new FolderStore(path))).rejects.toThrow('is not a folder');
+  await expect(put(new FolderStore(path))).rejects.toThrow('is not a directory');
   expect([readdirSync(path), readdirSync(elsewhere)]).toEqual([[FOLDER], []]);
 });
 

@@ -43,7 +43,7 @@ export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes
   if (await matchesReceipt(store, name, read)) return;
   // A store that refuses to delete it must not hide the cause.
   await store.remove(name).catch(() => undefined);
-  throw new Error(`${store.location} gave a piece back with other bytes than it was given`);
+  throw new Error(`${store.location} returned an archived segment that differs from the data written`);
 }
 
 /** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */

@@ -57,7 +57,7 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
   });
   const unfed = await fed;
   if (code === 0 && unfed === undefined) return printed;
-  throw jobErrorOf(said.trim() || (unfed?.message ?? `its process ended with ${killedBy ?? code}`), code);
+  throw jobErrorOf(said.trim() || (unfed?.message ?? `its process exited with ${killedBy ?? code}`), code);
 }
 
 export function tookTooLong(timeoutMs: number): Error {

@@ -203,7 +203,7 @@ export class S3Client {
     const code = valuesIn(xml, 'Code').find((one) => /^[\w.]{1,64}$/.test(one)) ?? '';
     const named = headers['x-amz-bucket-region'] ?? valuesIn(xml, 'Region')[0];
     const region = s3StoreSchema.shape.region.unwrap().safeParse(named).data;
-    const head = `${this.#store.url} answers ${method} with ${status} ${code}`.trim();
+    const head = `${this.#store.url} responded to ${method} with ${status} ${code}`.trim();
     const where = status >= 300 && status < 400 ? [...valuesIn(xml, 'Endpoint'), ...(region ? [region] : [])] : [];
     const said = this.#shown([...valuesIn(xml, 'Message'), ...where.map((one) => `(${one})`)].join(' '));
     return new S3Refusal(said === '' ? head : `${head}: ${said}`, { status, code, region });

@@ -84,7 +84,7 @@ it.each([
   [refusal(400, 'Bad', `<Message>${S3_LOGIN.sessionToken} ${'f'.repeat(64)}</Message>`), /400 Bad: … …$/, 1],
   [refusal(500, 'InternalError'), /answers GET with 500 InternalError$/, 5],
   [refusal(301, 'PermanentRedirect', '<Endpoint>b.localhost</Endpoint>'), /301 .*b\.localhost/, 1],
-  [[200, '<html>Welcome</html>'], /does not answer like a bucket/, 1],
+  [[200, '<html>Welcome</html>'], /does not respond like an S3 bucket/, 1],
 ] as const)('fails on %j', async (answer, reason, attempts) => {
   const { s3, store } = await bucket();
   const calls: string[] = [];

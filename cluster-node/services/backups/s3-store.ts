@@ -53,7 +53,7 @@ export class S3Store implements Store {
         if (error.code !== 'NoSuchKey') refusal ??= error;
       }
     }
-    throw refusal ?? new Error(`${this.location} does not answer like a bucket of S3`);
+    throw refusal ?? new Error(`${this.location} does not respond like an S3 bucket`);
   }
 
   async bytesOf(name: string): Promise<number> {
@@ -97,14 +97,14 @@ export class S3Store implements Store {
       if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
       from = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
     }
-    throw new Error(`${this.location} has too many objects; give backups a prefix of their own`);
+    throw new Error(`${this.location} has too many objects; use a separate prefix for backups`);
   }
 
   async #writeParts(objectPath: string, first: Buffer, rest: Parts): Promise<void> {
     const client = this.#client;
     const { xml } = await client.ask({ method: 'POST', path: `${objectPath}?uploads=`, createsObject: true });
     const [uploadId] = valuesIn(xml, 'UploadId');
-    if (uploadId === undefined) throw new Error(`${this.location} does not begin an upload in parts`);
+    if (uploadId === undefined) throw new Error(`${this.location} did not start a multipart upload`);
     const path = `${objectPath}?uploadId=${encodeURIComponent(uploadId)}`;
     try {
       const sent: string[] = [];

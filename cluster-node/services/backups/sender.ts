@@ -49,12 +49,12 @@ export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Byte
   });
   const answer = await text(socket)
     .then((json) => answerSchema.parse(JSON.parse(json)))
-    .catch(({ code = 'no answer' }: NodeJS.ErrnoException) => {
+    .catch(({ code = 'no response' }: NodeJS.ErrnoException) => {
       if (late.aborted) throw tookTooLong(limits.timeoutMs);
       throw (
         unread ??
         new Error(
-          `the sender at ${path} does not work (${code}); apply the cluster's plan, and if that is empty, see \`journalctl -u 'synod_send-*'\``,
+          `the sender at ${path} does not work (${code}); apply the cluster's plan, and if the plan is empty, see \`journalctl -u 'synod_send-*'\``,
         )
       );
     });
@@ -82,7 +82,7 @@ export async function runSender(): Promise<number> {
   socket.on('error', () => undefined);
   const { line, rest } = await firstLine(chunksOf(socket));
   const job = backupJobSchema.parse(JSON.parse(line));
-  if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a folder');
+  if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a directory');
   const limits = { timeoutMs: MOST_JOB_MS, signal: closed.signal };
   const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? upToEnd(rest) : undefined).catch(
     ({ message }: Error) => ({ reason: message }),

@@ -187,7 +187,7 @@ it('catches up after an outage in pieces of bounded size, with one alert that en
   const site = await begun();
   [site.isStoreUp, site.slotBytes] = [false, 2 ** 18];
   await site.pass(20 * MINUTE);
-  expect(site.trouble?.text).toMatch(/^node-\d could not send the log to the store: the store is down\.$/);
+  expect(site.trouble?.text).toMatch(/^node-\d could not send the log to the backup destination: the store is down\.$/);
   expect(site.listings).toBeLessThan(20 * 6 + 5);
   site.isStoreUp = true;
   // A backup that arrives first must not make a gap of what the nodes still have.

@@ -174,7 +174,7 @@ export class LogShipper {
       const version = Math.max((this.#progress?.version ?? 0) + 1, port.nowUnixMs());
       if (location === port.duties()?.location) this.#progress = { ...progress, location, version };
     } catch (error) {
-      const text = `${port.self.name} could not send the log to the store: ${(error as Error).message.replace(/\.$/, '')}.`;
+      const text = `${port.self.name} could not send the log to the backup destination: ${(error as Error).message.replace(/\.$/, '')}.`;
       if (revision !== port.duties()?.revision) return;
       if (text !== this.#failure?.text) port.onFailure(text);
       this.#failure = { text, atUnixMs: port.nowUnixMs(), version: this.#progress?.version ?? 0 };
@@ -230,19 +230,20 @@ export class LogShipper {
 }
 
 function sayTrouble(cause: string | undefined, isStuck: boolean): Omit<BackupTrouble, 'condition'> {
-  const gap = 'The nodes no longer have all that the store lacks, so its log has a gap.';
+  const gap = 'The archived log has a gap, because the nodes no longer have all the missing entries.';
   if (cause !== undefined)
     return {
       text: isStuck ? `${cause} ${gap}` : cause,
-      nextStep: `Remove the cause. The nodes then ${isStuck ? 'end the gap with a backup' : 'send the rest'} by themselves.`,
+      nextStep: `Fix the cause. The nodes then ${isStuck ? 'take a backup and resume archiving' : 'archive the rest of the log'} automatically.`,
     };
   if (isStuck)
     return {
       text: gap,
-      nextStep: 'The next backup ends it. The nodes take one by themselves, and a test of the backups does so at once.',
+      nextStep:
+        'Archiving resumes with the next backup, which the nodes take automatically. To take it immediately, test the backups.',
     };
   return {
-    text: `The log in the store is more than ${formatDuration(TROUBLE_AFTER_MS)} behind.`,
-    nextStep: 'Check that the way to the store carries more than the clients write.',
+    text: `The archived log is more than ${formatDuration(TROUBLE_AFTER_MS)} behind.`,
+    nextStep: 'Check that the connection to the backup destination is fast enough to keep up with client writes.',
   };
 }

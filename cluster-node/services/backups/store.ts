@@ -140,7 +140,7 @@ export async function notesIn(
       try {
         const note = known.find((one) => one.name === name) ?? (await read(name));
         if (note?.name === name) notes.push(note);
-        else failures?.set(name, new Error(`the note ${name}${NOTE_ENDING} is damaged`));
+        else failures?.set(name, new Error(`the metadata file ${name}${NOTE_ENDING} is damaged`));
       } catch (error) {
         if (failures === undefined) throw error;
         failures.set(name, error as Error);

@@ -14,8 +14,8 @@ interface Situation {
   readonly written: { readonly point: LogPoint; readonly by: string };
 }
 
-const NEW_BACKUP = 'The nodes take a new backup by themselves, and a test of the backups does so at once.';
-const MOUNT_SHARE = 'Mount the same network share there on every host, or choose S3. Then test the backups.';
+const NEW_BACKUP = 'The nodes take a new backup automatically. To take it immediately, test the backups.';
+const MOUNT_SHARE = 'Mount the same network share at that path on every host, or choose S3. Then test the backups.';
 const GRANT_ACCESS =
   "Check the mount on that host. If the nodes' user has a different uid on each host, add it to a group that has the same gid on all of them, and give the directory that group and mode 2770. Then test the backups.";
 const CHECK_S3 = 'Check that every host reaches the same bucket and may read it. Then test the backups.';
@@ -45,7 +45,7 @@ export function problemOf(result: CheckResult, { name, location, written }: Situ
   if (!result.isOnOwnDisk) return null;
   return {
     kind: 'ownDisk',
-    text: `${location} is on a local disk of the host of ${name}, so the backups would be lost with that host.`,
+    text: `${location} is on a local disk of ${name}'s host, so the backups would be lost with that host.`,
     nextStep: MOUNT_SHARE,
   };
 }

@@ -85,7 +85,8 @@ export class BoltReader {
   }
 
   #read(position: number, length: number): Buffer {
-    if (position + length > this.#file.bytes) throw new Error(`the page at byte ${position} ends behind the file`);
+    if (position + length > this.#file.bytes)
+      throw new Error(`the page at byte ${position} extends past the end of the file`);
     return this.#file.read(position, length);
   }
 }

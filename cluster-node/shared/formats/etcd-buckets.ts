@@ -74,12 +74,12 @@ export function writeRevisionKey(
 
 /** In the order in which they were made. Throws an error that names anything that a node cannot import. */
 export function* readChanges(bolt: BoltReader): Generator<StoredChange, void, void> {
-  if (!bolt.has('key')) throw new Error('it has no bucket "key", so another program than etcd wrote it');
+  if (!bolt.has('key')) throw new Error('it has no bucket "key", so it was not written by etcd');
   for (const { key, value, valueAt } of bolt.entries('key')) {
     const revision = revisionIn(key);
     if (value.length > MAX_PAIR_BYTES)
       throw new Error(
-        `a key and its value at revision ${revision} have ${value.length} bytes, and Synod takes ${MAX_PAIR_BYTES}`,
+        `a key and its value at revision ${revision} have ${value.length} bytes, but Synod accepts at most ${MAX_PAIR_BYTES}`,
       );
     yield { revision, pair: KeyValue.decode(value), position: valueAt, bytes: value.length };
   }
@@ -129,7 +129,7 @@ function* leaseEntries(leases: readonly StoredLease[]): Generator<BoltEntry, voi
 
 function revisionIn(key: Buffer): number {
   const revision = key.readBigUInt64BE();
-  if (revision > MAX_REVISION) throw new Error(`revision ${revision} is above 2^52, the highest that Synod takes`);
+  if (revision > MAX_REVISION) throw new Error(`revision ${revision} is above 2^52, the highest that Synod accepts`);
   return Number(revision);
 }
 

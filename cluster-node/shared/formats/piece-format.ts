@@ -26,12 +26,12 @@ export const pieceHeadSchema = pieceSchema.extend({ checksum: z.number() });
 export type PieceHead = z.infer<typeof pieceHeadSchema>;
 
 const flaws = {
-  cut: 'it is cut off',
+  cut: 'it is truncated',
   damaged: 'it is damaged',
-  noPiece: 'it is no piece of log that this release can read',
+  noPiece: 'it is not an archived segment that this release can read',
   otherCluster: 'it belongs to another cluster',
   otherGeneration: 'it belongs to another generation of the cluster',
-  renamed: 'it holds another part of the log than its name says',
+  renamed: 'it contains a different part of the log than its name indicates',
 } as const;
 export type PieceFlaw = keyof typeof flaws;
 

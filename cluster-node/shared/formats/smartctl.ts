@@ -81,7 +81,7 @@ const MOST_ATTRIBUTES = 64;
 /** Never throws: output that cannot be parsed yields an unknown drive, with the reason. */
 export function parseDrive(json: string, at: DriveAddress): Drive {
   const answer = parse(answerSchema, json, inOneSpelling);
-  if (!answer) return unknownDrive(at, 'smartctl gave an answer that is not understood');
+  if (!answer) return unknownDrive(at, 'the output of smartctl could not be parsed');
   const attributes = [...ofAtaStatistics(answer), ...ofAta(answer), ...ofNvme(answer), ...ofScsi(answer)].slice(
     0,
     MOST_ATTRIBUTES,
@@ -157,8 +157,9 @@ function whyNot({ smartctl }: Answer): Pick<Drive, 'unknown' | 'obstacle'> {
   const said = smartctl.messages?.map((message) => message.string).join('; ') ?? '';
   if (/permission denied|operation not permitted/i.test(said))
     return { obstacle: 'needsRoot', unknown: 'its SMART data can be read by root only' };
-  if (/STANDBY|SLEEP/.test(said)) return { obstacle: 'asleep', unknown: 'it sleeps, and is not woken for this' };
-  return { unknown: said === '' ? 'it gives no SMART data' : `smartctl says: ${said}` };
+  if (/STANDBY|SLEEP/.test(said))
+    return { obstacle: 'asleep', unknown: 'it is in standby, and is not woken to read SMART data' };
+  return { unknown: said === '' ? 'it reports no SMART data' : `smartctl says: ${said}` };
 }
 
 /** The "Percentage Used Endurance Indicator" of ACS-3. */

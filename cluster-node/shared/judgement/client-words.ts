@@ -15,12 +15,12 @@ interface Words {
 const failures = { ...callOutcomes, ...handshakeRefusals };
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
-const unanswered = ['Clients get no answers.', 'Some clients get no answers.'] as const;
+const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
 
 const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   dropped: {
     headlines: cannotConnect,
-    reason: (at) => `Connections to the client port of ${at} time out, as behind a firewall`,
+    reason: (at) => `Connections to the client port of ${at} time out, as if blocked by a firewall`,
   },
   rejected: {
     headlines: cannotConnect,
@@ -29,7 +29,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   closed: {
     headlines: cannotConnect,
     reason: (at) =>
-      `New connections to the client port of ${at} are closed at once: a limit is reached, or the caller's certificate is not accepted`,
+      `New connections to the client port of ${at} are closed immediately: a limit is reached, or the client's certificate is not accepted`,
   },
   expired: {
     headlines: cannotConnect,
@@ -38,31 +38,34 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   untrusted: {
     headlines: cannotConnect,
-    reason: (at) => `The certificate at the client port of ${at} is of another CA or for another address`,
+    reason: (at) => `The certificate at the client port of ${at} is from another CA or for another address`,
   },
   unresolved: {
     headlines: cannotConnect,
     reason: (at) => `The host name of ${at} does not resolve: check DNS and /etc/hosts`,
   },
-  unanswered: { headlines: unanswered, reason: (at) => `Reads at the client port of ${at} get no answer` },
+  unanswered: { headlines: unanswered, reason: (at) => `Reads at the client port of ${at} get no response` },
   handshake: {
     headlines: cannotConnect,
     reason: (at) =>
       `TLS handshakes fail at ${at}: a certificate is missing, expired or not trusted, or clients give up waiting`,
   },
-  connectionLimit: { headlines: cannotConnect, reason: (at) => `The limit of connections is reached at ${at}` },
+  connectionLimit: { headlines: cannotConnect, reason: (at) => `The connection limit is reached at ${at}` },
   unauthenticated: {
     headlines: refused,
-    reason: (at) => `Authentication is on, and clients connect ${at} without a valid user`,
+    reason: (at) => `Authentication is on, and clients connect to ${at} without a valid user`,
   },
-  denied: { headlines: refused, reason: (at) => `Clients connect ${at} as users that lack the permission` },
+  denied: { headlines: refused, reason: (at) => `Clients connect to ${at} as users that lack the required permission` },
   tooLarge: { headlines: refused, reason: (at) => `Requests to ${at} are too large` },
-  overloaded: { headlines: refused, reason: (at) => `Requests to ${at} are refused as too many or too costly` },
+  overloaded: {
+    headlines: refused,
+    reason: (at) => `Requests to ${at} are refused because they are too frequent or too expensive`,
+  },
   timedOut: { headlines: unanswered, reason: (at) => `Requests to ${at} time out` },
-  internal: { headlines: refused, reason: (at) => `Requests to ${at} end with internal errors` },
+  internal: { headlines: refused, reason: (at) => `Requests to ${at} fail with internal errors` },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
-    reason: (at) => `An alarm or the quota refuses puts at ${at}`,
+    reason: (at) => `Puts are refused at ${at} because of an alarm or the quota`,
     runbook: 'quota-reached',
   },
   stalled: {

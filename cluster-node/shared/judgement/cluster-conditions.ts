@@ -27,7 +27,7 @@ const outage = {
   ifPlanned: 'harmlessIfIdle',
 } as const;
 const aboutClients = {
-  advice: () => 'Check the client ports, and what clients are told.',
+  advice: () => 'Check the client ports and the errors that clients receive.',
   runbook: 'clients-not-served',
 } as const;
 
@@ -37,11 +37,14 @@ export const outages = {
     rule: ofCluster(({ quorum: { hasQuorum, working, size }, voters, phase }) => {
       if (hasQuorum !== false || working.length >= size || phase) return null;
       const fewer = `Fewer than ${size} of ${voters.length} nodes`;
-      return said(`${fewer} work together. It accepts no writes.`, `${fewer} worked together. It accepted no writes.`);
+      return said(
+        `${fewer} are working together. The cluster accepts no writes.`,
+        `${fewer} were working together. The cluster accepted no writes.`,
+      );
     }),
     says: ['has no quorum', 'had no quorum'],
     headline: 'Writes have stopped',
-    advice: () => 'Bring back the nodes that are missing, or the network between them.',
+    advice: () => 'Bring the missing nodes back online, or repair the network between them.',
     runbook: 'no-quorum',
   },
   noLeader: {
@@ -51,11 +54,12 @@ export const outages = {
         now.quorum.hasQuorum === false &&
         !now.phase &&
         now.quorum.working.length >= now.quorum.size &&
-        said(`${countIn(now)}. Writes wait.`, `${countIn(now, 'worked')}. Writes waited.`),
+        said(`${countIn(now)}. Writes are waiting.`, `${countIn(now, 'worked')}. Writes waited.`),
     ),
     says: ['has no leader', 'had no leader'],
     headline: 'Writes are waiting for a leader',
-    advice: () => 'Enough nodes run. If they elect no leader within seconds, check the network between them.',
+    advice: () =>
+      'Enough nodes are running. If they do not elect a leader within seconds, check the network between them.',
     runbook: 'no-quorum',
   },
   notCommitting: {
@@ -63,7 +67,10 @@ export const outages = {
     rule: ofCluster(
       (now) =>
         stoppedBy(now) === 'stalled' && {
-          ...said('It has a leader, but commits nothing while writes wait.', 'It had a leader, but writes waited.'),
+          ...said(
+            'The cluster has a leader, but is not committing pending writes.',
+            'The cluster had a leader, but writes waited.',
+          ),
           hasLastedMs: STALLED_MS,
         },
     ),
@@ -123,9 +130,9 @@ export const overriding = {
         quoted('This console gets too little CPU time, or was asleep. That says nothing about the cluster.'),
     ),
     health: 'unknown',
-    says: ['is out of sight', 'was out of sight'],
+    says: ['is not visible to this console', 'was not visible to this console'],
     headline: 'The state is unknown: this console is too slow',
-    advice: () => 'Wait a moment, or end what keeps this computer busy.',
+    advice: () => 'Wait a moment, or stop the programs that keep this computer busy.',
   },
   silence: {
     rule: ofCluster(
@@ -134,13 +141,13 @@ export const overriding = {
         !isConsoleSlow &&
         !phase &&
         said(
-          'This console cannot see whether it accepts writes.',
-          'This console could not see whether it accepted writes.',
+          'This console cannot see whether the cluster accepts writes.',
+          'This console could not see whether the cluster accepted writes.',
         ),
     ),
     health: 'unknown',
     isSummary: true,
-    says: ['does not answer', 'did not answer'],
+    says: ['does not respond', 'did not respond'],
     headline: 'The state is unknown: this console sees too few nodes',
     advice: () => 'Check the network of this computer, then the hosts.',
     incident: ['silence', 'warn'],
@@ -154,7 +161,7 @@ export const warnings = {
     rule: ofCluster((now) => now.quorum.hasQuorum && now.clients.state === 'impaired' && clientsFailing(now)),
     health: 'warn',
     isSummary: true,
-    says: ['fails some of its clients', 'failed some of its clients'],
+    says: ['is failing to serve some clients', 'failed to serve some clients'],
     incident: ['clientsImpaired', 'warn'],
     ifPlanned: 'harmlessIfIdle',
   },
@@ -164,8 +171,8 @@ export const warnings = {
         .filter((finding) => !isExplained(finding, now))
         .map((ofClients) => ({ ...quoted(clientReason(ofClients, nameIn(now))), ofClients })),
     health: 'warn',
-    says: ['fails clients', 'failed clients'],
-    advice: () => 'Find the clients that fail, and their errors.',
+    says: ['is failing client requests', 'failed client requests'],
+    advice: () => 'Find the failing clients and check their errors.',
     remedies: ['showClients'],
     runbook: 'clients-not-served',
     diagnosis: ['clientsFail', 'warn'],
@@ -177,7 +184,7 @@ export const warnings = {
     health: 'warn',
     isSummary: true,
     says: ['has an injected fault', 'had an injected fault'],
-    advice: () => 'Heal the injected fault, or wait until it ends by itself.',
+    advice: () => 'Heal the injected fault, or wait until it expires.',
     remedies: ['healFaults'],
     diagnosis: ['injectedFault', 'warn'],
   },
@@ -199,7 +206,7 @@ export const warnings = {
     health: 'warn',
     isSummary: true,
     says: ['tolerates no further failure', 'tolerated no further failure'],
-    advice: () => 'Bring back what is missing before you touch another host.',
+    advice: () => 'Bring the missing nodes back online before you work on another host.',
     incident: ['noMargin', 'warn'],
     ifPlanned: 'expected',
   },
@@ -207,7 +214,7 @@ export const warnings = {
     rule: ofCluster((now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quoted(`${countIn(now)}.`)),
     health: 'warn',
     isSummary: true,
-    says: ['lacks a node', 'lacked a node'],
+    says: ['is missing a node', 'was missing a node'],
     ifPlanned: 'expected',
   },
   // Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets.
@@ -218,12 +225,12 @@ export const warnings = {
         quoted(`The former member${names.length === 1 ? '' : 's'} ${listed(names)} may still serve clients.`),
     ),
     health: 'warn',
-    says: ['has a former member that may still run', 'had a former member that may have run'],
+    says: ['has a former member that may still be running', 'had a former member that may have been running'],
   },
   slowCommits: {
     rule: ofCluster(({ slowCommits, quorum }) => {
       if (!slowCommits || !quorum.hasQuorum) return null;
-      const reached = `The 99th percentile of commits reached ${Math.round(slowCommits.worstMs)} ms`;
+      const reached = `The 99th percentile of commit latency reached ${Math.round(slowCommits.worstMs)} ms`;
       const usual = `${Number(slowCommits.usualMs.toPrecision(2))} ms`;
       const isSlight = slowCommits.worstMs < NOTICED_COMMIT_MS;
       return { ...said(`${reached}; usually it is ${usual}.`, `${reached}; usually it was ${usual}.`), isSlight };
@@ -236,13 +243,13 @@ export const warnings = {
   },
   changeUnfinished: {
     rule: ofCluster(
-      ({ change }) => change?.state === 'blocking' && quoted('Other changes wait for an unfinished one.'),
+      ({ change }) => change?.state === 'blocking' && quoted('An unfinished change is blocking other changes.'),
     ),
     health: 'warn',
     isSummary: true,
     says: ['has an unfinished change', 'had an unfinished change'],
   },
-  backupFailed: { ...ofBackups('backupFailed'), says: ['has a backup that fails', 'had a backup that failed'] },
+  backupFailed: { ...ofBackups('backupFailed'), says: ['has a failing backup', 'had a failed backup'] },
   backupOverdue: { ...ofBackups('backupOverdue'), says: ['has an overdue backup', 'had an overdue backup'] },
   certificatesExpiring: {
     rule: ofCluster(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {
@@ -250,7 +257,7 @@ export const warnings = {
       const end = timeOf(endUnixMs);
       return said(
         `Certificates expire on ${end}: replace them before then.`,
-        `The first would have expired on ${end}.`,
+        `The first certificate would have expired on ${end}.`,
       );
     }),
     health: 'warn',
@@ -267,7 +274,7 @@ export const warnings = {
     health: 'warn',
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
-      "Renew it where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates renews those that Synod issued.",
+      "Renew the certificate where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates also renews the client certificates that Synod issued.",
     incident: ['certificates', 'warn'],
     formerly: 'certificatesExpiring',
     diagnosis: ['certificatesExpiring', 'warn'],
@@ -287,7 +294,7 @@ export const warnings = {
         return quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`);
       }),
     health: 'note',
-    says: ['has a client that holds too much', 'had a client that held too much'],
+    says: ['has a client that holds too many resources', 'had a client that held too many resources'],
   },
   clientLimited: {
     rule: ({ nodes }) =>
@@ -308,7 +315,7 @@ export const warnings = {
     health: 'note',
     says: ['is growing towards its quota', 'was growing towards its quota'],
     advice: () =>
-      'Check in the charts whether keys, leases or the history grow. Delete or compact them, or raise the quota.',
+      'Check the charts to see whether keys, leases or the history are growing. Delete or compact them, or raise the quota.',
     runbook: 'quota-reached',
     incident: ['growth', 'warn'],
   },
@@ -316,7 +323,7 @@ export const warnings = {
     rule: ofCluster(({ nodes }) => {
       const refused = nodes.flatMap(({ report }) => report?.serving?.lockedOut ?? []);
       const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
-      return names.size > 0 && quoted(`A revoked certificate is still in use, by ${listed([...names])}.`);
+      return names.size > 0 && quoted(`A revoked certificate is still in use by ${listed([...names])}.`);
     }),
     health: 'note',
     says: ['refuses a revoked client', 'refused a revoked client'],
@@ -345,7 +352,7 @@ function workingIn({ quorum }: Situation): number {
   return quorum.working.length + quorum.vouchedFor.length;
 }
 
-function countIn(now: Situation, verb = workingIn(now) > 1 ? 'work' : 'works'): string {
+function countIn(now: Situation, verb = workingIn(now) > 1 ? 'are working' : 'is working'): string {
   const [working, voters] = [workingIn(now), now.voters.length];
   return `${working === 0 ? 'No node' : voters === 1 ? 'Its only node' : `${working} of ${voters} nodes`} ${verb}`;
 }

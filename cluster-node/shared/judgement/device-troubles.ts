@@ -15,7 +15,7 @@ import type { HostReason } from './host-troubles.ts';
 /** Plugging in a cable causes a few. */
 const MANY_ERRORS = 10;
 const MOST_NAMED_DRIVES = 3;
-const ACCEPT = "If that is intended, accept the changes of the host's hardware.";
+const ACCEPT = "If that is intended, accept the host's hardware changes.";
 
 const repairs: Readonly<Partial<Record<Layer['kind'], (name: string) => string>>> = {
   md: (name) => `Replace the drive, then run \`mdadm /dev/${name} --add DEVICE\`.`,
@@ -51,7 +51,7 @@ function describe(layer: Layer, below: readonly Layer[]): string {
     ),
   );
   const own = layer.state === 'failed' ? 'has failed' : `is ${layerStateInWords(layer)}`;
-  const first = layer.kind === 'drive' ? [] : [`It lies under the data, and ${own}.`];
+  const first = layer.kind === 'drive' ? [] : [`It stores node data and ${own}.`];
   const more = drives.size > MOST_NAMED_DRIVES ? [`${drives.size} drives are affected.`] : [];
   const errors = layer.kind === 'pool' && layer.detail ? [`ZFS reports ${layer.detail}.`] : [];
   return [...first, ...errors, ...[...drives].slice(0, MOST_NAMED_DRIVES), ...more].join(' ');
@@ -77,9 +77,9 @@ function adviceOn({ kind, name, state }: Layer): string {
   if (state === 'corrupt')
     return `List the damaged files with \`zpool status -v ${name}\`. If any is in the data directory, replace the node. Restore or delete the others, then run \`zpool scrub ${name}\`.`;
   if (state === 'rebuilding' || state === 'syncing')
-    return 'Wait until that has finished, and pull no other drive meanwhile.';
+    return 'Wait until that has finished, and do not remove another drive until then.';
   const repair = state === 'failed' && kind !== 'multipath' ? undefined : repairs[kind]?.(name);
-  return repair ?? 'See the kernel log (`dmesg`), and replace the drive. If the data are lost, replace the node.';
+  return repair ?? 'See the kernel log (`dmesg`), and replace the drive. If the data is lost, replace the node.';
 }
 
 export function networkReasons(cards: readonly Card[]): HostReason[] {
@@ -91,7 +91,7 @@ export function networkReasons(cards: readonly Card[]): HostReason[] {
     const names = listed(lost.map(({ name }) => name));
     const check = lost.every(({ isOutsideAggregator }) => isOutsideAggregator)
       ? `Compare the LACP settings of the switch port of ${names} with \`/proc/net/bonding/${bond}\`.`
-      : `Check the card, the cable and the switch port of ${names}.`;
+      : `Check the network interface, the cable and the switch port of ${names}.`;
     return [{ level: 'bad', subject: `bond ${bond}`, text, nextStep: `${check} ${ACCEPT}` }];
   });
   return [...ofBonds, ...cards.flatMap(cardReasons)];
@@ -99,7 +99,7 @@ export function networkReasons(cards: readonly Card[]): HostReason[] {
 
 function describeLostLeg({ name, link, isOutsideAggregator }: Card): string {
   if (isOutsideAggregator) return `${name} is outside the active LACP aggregator`;
-  return `${name} ${link === 'down' ? 'has no link' : 'has left it'}`;
+  return `${name} ${link === 'down' ? 'has no link' : 'has left the bond'}`;
 }
 
 function cardReasons({ name, speed, bestSpeed, burst }: Card): HostReason[] {
@@ -108,13 +108,13 @@ function cardReasons({ name, speed, bestSpeed, burst }: Card): HostReason[] {
     found.push({ level: 'warn', subject: `card ${name}`, card: name, text, nextStep });
   if (speed !== null && bestSpeed !== null && speed < bestSpeed)
     say(
-      `It runs at ${formatSpeed(speed)}, and had ${formatSpeed(bestSpeed)} before.`,
+      `It runs at ${formatSpeed(speed)}, down from ${formatSpeed(bestSpeed)}.`,
       `Check its cable and its switch port. ${ACCEPT}`,
     );
   if (burst !== undefined && burst.errors >= MANY_ERRORS)
     say(
-      `Its errors are rising: ${burst.errors} packets lately.`,
-      `See which with \`ip -s -s link show ${name}\`, and check its cable and MTU.`,
+      `Its error count is rising: ${burst.errors} recent packet errors.`,
+      `List the errors with \`ip -s -s link show ${name}\`, and check the cable and MTU.`,
     );
   return found;
 }

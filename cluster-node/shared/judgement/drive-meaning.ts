@@ -28,7 +28,8 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
   'ata-10': {
     name: /spin_retry/i,
     what: 'spin-up retries',
-    onRise: 'The motor does not start at once: a mechanical fault, or too weak a power supply.',
+    onRise:
+      'The motor does not start on the first attempt: there is a mechanical fault, or the power supply is too weak.',
     standing: 'warn',
     rising: 'bad',
   },

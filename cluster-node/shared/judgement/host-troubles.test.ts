@@ -34,11 +34,11 @@ it.each<[Found<'raids'>, string, string?]>([
   [{ disks: null, working: 1 }, 'ok'],
   [{ working: null }, 'ok'],
   [{ isActive: false }, 'bad', 'It is not active.'],
-  [{ working: 1 }, 'bad', '1 of 2 disks work.'],
-  [{ working: 1, action: 'check' }, 'bad', '1 of 2 disks work; check.'],
-  [{ working: 1, action: 'resync' }, 'bad', '1 of 2 disks work; resync.'],
-  [{ working: 1, action: 'recovery' }, 'warn', '1 of 2 disks work; recovery.'],
-  [{ working: 1, action: 'recovery', progressRatio: 0.5 }, 'warn', '1 of 2 disks work; recovery, 50 % done.'],
+  [{ working: 1 }, 'bad', '1 of 2 disks are working.'],
+  [{ working: 1, action: 'check' }, 'bad', '1 of 2 disks are working; check.'],
+  [{ working: 1, action: 'resync' }, 'bad', '1 of 2 disks are working; resync.'],
+  [{ working: 1, action: 'recovery' }, 'warn', '1 of 2 disks are working; recovery.'],
+  [{ working: 1, action: 'recovery', progressRatio: 0.5 }, 'warn', '1 of 2 disks are working; recovery, 50 % done.'],
 ])('an array with %j is %s', (change, level, text) => {
   const raid = { name: 'md0', level: 'raid1', isActive: true, disks: 2, working: 2, action: null, progressRatio: null };
   const reasons = raidReasons({ ...bare, raids: { ...nothing, found: [{ ...raid, ...change }] } });

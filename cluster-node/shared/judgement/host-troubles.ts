@@ -17,7 +17,7 @@ export interface HostReason {
   readonly nextStep: string;
 }
 
-export const SEE_BUSIEST = "See the host's busiest programs, and limit or move one that does not belong here.";
+export const SEE_BUSIEST = "Check the host's busiest programs, and limit or move any that do not belong there.";
 export const FREE_SPACE = 'Free some space, or move the data to another disk.';
 
 /** One trouble for each part of the host that is bad. */
@@ -66,7 +66,7 @@ export function raidReasons(hardware: Hardware | null, underData: readonly Layer
     const level = raidLevel(raid);
     if (level === 'ok') return [];
     const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
-    const text = `${working} of ${disks} disks work${action === null ? '' : `; ${action}${done}`}.`;
+    const text = `${working} of ${disks} disks are working${action === null ? '' : `; ${action}${done}`}.`;
     const nextStep =
       level === 'bad'
         ? `Replace the missing disk: \`mdadm --detail /dev/${name}\`.`
@@ -106,7 +106,7 @@ export function heatReasons(hardware: Hardware | null): HostReason[] {
   return (hardware?.temperatures.found ?? []).flatMap(({ sensor, celsius, criticalCelsius }) => {
     if (criticalCelsius === null || celsius < criticalCelsius - 10) return [];
     const level = celsius >= criticalCelsius ? 'bad' : 'warn';
-    const text = `${sensor} is at ${celsius} °C, critical is ${criticalCelsius} °C.`;
+    const text = `${sensor} is at ${celsius} °C; the critical temperature is ${criticalCelsius} °C.`;
     return [
       { level, subject: 'temperature', text, nextStep: 'Check the fans and the airflow around the host.' },
     ] as const;

@@ -71,13 +71,13 @@ const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
 const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
-  noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not answer.'],
+  noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not respond.'],
   noLeader: [[electing, electing, electing], 'bad Writes are waiting for a leader.'],
   notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed in time.'],
   putsRefused: [[full, full, full], 'bad Puts are refused: all 3 nodes have reached the quota.'],
   clientsNotServed: [
     [{ ...serving({ writesTimeOutForMs: 6000, wroteMsAgo: 9000 }), slowSyncMs: 2500 }],
-    'bad Clients get no answers: node-1 has a slow disk.',
+    'bad Clients get no responses: node-1 has a slow disk.',
   ],
   certificatesExpired: [
     [{}],
@@ -104,7 +104,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   nodeDown: [['exited', 'exited', 'unreachable'], 'bad Writes have stopped: node-1 and node-2 are down.'],
   nodeFrozen: [third('frozen'), 'warn Fine, but node-3 is frozen.'],
   nodeStopped: [third('stopped'), 'warn Fine, but node-3 is stopped.'],
-  diskHangs: [[{}, { isDiskHanging: true }, 'unreachable'], 'bad Writes have stopped: node-2 has a disk that hangs.'],
+  diskHangs: [[{}, { isDiskHanging: true }, 'unreachable'], 'bad Writes have stopped: node-2 has a hanging disk.'],
   nodeMissing: [['missing', 'missing', 'missing'], 'bad Writes have stopped: all 3 nodes are not found.'],
   clockBehind: [
     [refusing('peerClockBehind', 2, 3), 'unreachable', 'unreachable'],
@@ -116,7 +116,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     third({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } }),
     'warn Fine, but node-3 keeps crashing.',
   ],
-  nodeSilent: [third('unreachable'), 'warn Fine, but node-3 does not answer.'],
+  nodeSilent: [third('unreachable'), 'warn Fine, but node-3 does not respond.'],
   nodeUnreported: [third('unreported'), 'warn Fine, but node-3 does not report.'],
   namesUnresolved: [
     third({ ...alone, ...under('nameUnresolved') }),
@@ -129,7 +129,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 is frozen.'],
   linePoor: [
     [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'ok', 2: 'dropped' })],
-    'warn Some clients cannot connect: node-3 has a network that is full or drops packets.',
+    'warn Some clients cannot connect: node-3 has a network that is saturated or drops packets.',
   ],
   portBlocked: [
     third({}),
@@ -140,7 +140,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   diskSlow: [third({ slowSyncMs: 80 }), 'warn Fine, but node-3 has a slow disk.'],
   nodeUnwatched: [
     [{ hears: [2, 3] }, 'unreachable', 'frozen'],
-    'warn Fine, but node-2 and node-3 do not answer this console.',
+    'warn Fine, but node-2 and node-3 do not respond to this console.',
   ],
   hostBad: [[{ host: [{ level: 'bad', subject: 'array md0', text: '', nextStep: '' }] }], 'ok Fine.'],
   hostBusy: [third({ isHostBusy: true }), 'ok Fine.'],
@@ -155,10 +155,10 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   faultInjected: [[{}], 'warn Fine, but the cluster has an injected fault.', { faults: ['delay'] }],
   unstable: [[{}], 'warn Fine, but the cluster has a recurring problem.', { recurring: ['It had no quorum'] }],
   noMargin: [third('unrecorded'), 'warn Fine, but the cluster tolerates no further failure.'],
-  votersMissing: [third('awaited'), 'warn Fine, but the cluster lacks a node.'],
+  votersMissing: [third('awaited'), 'warn Fine, but the cluster is missing a node.'],
   formerMembersRun: [
     [{}],
-    'warn Fine, but the cluster has a former member that may still run.',
+    'warn Fine, but the cluster has a former member that may still be running.',
     { formerMembers: ['node-2'] },
   ],
   slowCommits: [[{}], 'warn Fine, but the cluster commits slowly.', { slowCommits: { worstMs: 500, usualMs: 4 } }],
@@ -236,7 +236,7 @@ it('blames the line of a node that reaches no port, but no line for one closed p
 });
 
 it('makes no outage of writes that time out at one node while those of another are unknown', () => {
-  expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no answers.');
+  expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no responses.');
 });
 
 describe('the quorum', () => {
@@ -273,7 +273,7 @@ describe('the quorum', () => {
 it("names Synod's own work instead of what it causes, but not instead of a lost host", () => {
   const change = { state: 'running', clause: 'it runs' } as const;
   expect(say(third(alone), { change })).toBe('warn Fine; it runs.');
-  expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not answer; it runs.');
+  expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not respond; it runs.');
   expect(say([alone, 'exited', 'stopped'], { change })).toBe('bad Writes have stopped: node-2 is down; it runs.');
   const maintenance = { state: 'maintenance', clause: 'db3 is away', nodeId: 'n-3' } as const;
   expect(say(third('unreachable'), { change: maintenance })).toBe('warn Fine; db3 is away.');

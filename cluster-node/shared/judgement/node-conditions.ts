@@ -18,7 +18,10 @@ const cutOff = {
   remedies: ['showHost'],
   diagnosis: ['cutOff', 'bad'],
 } as const;
-const notCounted = said('It runs, but does not count for the quorum.', 'It ran, but did not count for the quorum.');
+const notCounted = said(
+  'It is running, but does not count towards the quorum.',
+  'It was running, but did not count towards the quorum.',
+);
 
 export const nodeConditions = {
   diskFull: {
@@ -27,7 +30,7 @@ export const nodeConditions = {
     formerly: 'alarmStopsVotes',
     says: ['has a full disk', 'had a full disk'],
     advice: ({ hosts }) =>
-      `Free some space on ${hosts}, or move the data to a larger disk. Until then a node does not vote.`,
+      `Free some space on ${hosts}, or move the data to a larger disk. A node with a full disk does not vote.`,
     remedies: ['showHost', 'moveNode'],
     runbook: 'disk-full',
     diagnosis: ['diskFull', 'bad'],
@@ -61,13 +64,16 @@ export const nodeConditions = {
   nodeDown: {
     ...down,
     ...start,
-    rule: whileAbsent('exited', said('Its process has ended.', 'Its process ended.')),
+    rule: whileAbsent('exited', said('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
     diagnosis: ['failed', 'bad'],
   },
   nodeFrozen: {
     ...down,
-    rule: whileAbsent('frozen', said('Its process runs but does not answer.', 'Its process ran but did not answer.')),
+    rule: whileAbsent(
+      'frozen',
+      said('Its process is running but does not respond.', 'Its process was running but did not respond.'),
+    ),
     says: ['is frozen', 'was frozen'],
     advice: ({ nodes }) => `Restart ${nodes}.`,
     remedies: ['restartNode'],
@@ -89,7 +95,7 @@ export const nodeConditions = {
       return { ...pending, hasLastedMs: DISK_HANGS_AFTER_MS };
     }),
     health: 'warn',
-    says: ['has a disk that hangs', 'had a disk that hung'],
+    says: ['has a hanging disk', 'had a hanging disk'],
     advice: ({ hosts }) => `Check the disk of ${hosts}. If it is dead, replace the node.`,
     remedies: ['showHost', 'replaceNode'],
     runbook: 'disk-or-host-dead',
@@ -99,7 +105,10 @@ export const nodeConditions = {
   },
   nodeMissing: {
     ...down,
-    rule: whileAbsent('missing', said('Its host reports without it.', 'Its host reported without it.')),
+    rule: whileAbsent(
+      'missing',
+      said('Its host responds, but does not list the node.', 'Its host responded, but did not list the node.'),
+    ),
     says: ['is not found', 'was not found'],
     advice: ({ hosts }) => `If a disk of ${hosts} is not mounted, mount it.`,
     remedies: ['showHost'],
@@ -109,10 +118,11 @@ export const nodeConditions = {
   ...refusalConditions,
   nodeSilent: {
     ...down,
-    rule: whileAbsent('unreachable', said('Nothing is heard from it.', 'Nothing was heard from it.')),
-    says: ['does not answer', 'did not answer'],
-    advice: ({ hosts }) => `Check power, network and SSH of ${hosts}.`,
-    alertAdvice: 'See in the status whether the node, its host or the network is down, and bring it back.',
+    rule: whileAbsent('unreachable', said('There is no contact with the node.', 'There was no contact with the node.')),
+    says: ['does not respond', 'did not respond'],
+    advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}.`,
+    alertAdvice:
+      'Check the cluster status to see whether the node, its host or the network is down, and bring it back online.',
     remedies: ['showHost'],
     runbook: 'disk-or-host-dead',
     diagnosis: ['notReporting', 'bad'],
@@ -121,7 +131,7 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent('unreported', said('Its state is unknown.', 'Its state was unknown.')),
     says: ['does not report', 'did not report'],
-    advice: ({ hosts }) => `See what keeps ${hosts} from reporting.`,
+    advice: ({ hosts }) => `Find out what prevents ${hosts} from reporting.`,
     remedies: ['showHost'],
     diagnosis: ['notReporting', 'bad'],
   },
@@ -152,7 +162,7 @@ export const nodeConditions = {
     health: 'warn',
     says: ['is cut off from the others', 'was cut off from the others'],
     alertAdvice:
-      'See in the status which hosts run. Check the network between those: cables, traffic, firewalls and MTU.',
+      'Check the cluster status to see which hosts are up. Then check the network between them: cables, traffic, firewalls and MTU.',
     ifPlanned: 'expected',
   },
   nodeAstray: {
@@ -163,14 +173,14 @@ export const nodeConditions = {
     says: ['does not follow the leader', 'did not follow the leader'],
   },
   nodeStarting: {
-    rule: whileAbsent('starting', quoted('Its process does not answer yet.')),
+    rule: whileAbsent('starting', quoted('Its process does not respond yet.')),
     health: 'warn',
     says: ['is starting', 'was starting'],
     ifPlanned: 'expected',
   },
   nodeStalls: {
     ...down,
-    rule: ofNode(({ hasStoodStill }) => hasStoodStill && quoted('Its process stood still for seconds.')),
+    rule: ofNode(({ hasStoodStill }) => hasStoodStill && quoted('Its process stalled for several seconds.')),
     formerly: 'nodeFrozen',
     says: ['is frozen', 'was frozen'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
@@ -196,8 +206,8 @@ export const nodeConditions = {
         poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
     ),
     health: 'warn',
-    says: ['has a network that is full or drops packets', 'had a network that was full or dropped packets'],
-    advice: ({ hosts }) => `Check the traffic, the network cards and the firewall of ${hosts}.`,
+    says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
+    advice: ({ hosts }) => `Check the traffic, the network interfaces and the firewall of ${hosts}.`,
     remedies: ['showHost', 'unwatchPorts'],
     diagnosis: ['portBlocked', 'warn'],
     explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
@@ -235,17 +245,18 @@ export const nodeConditions = {
     ),
     health: 'warn',
     says: ['has a slow disk', 'had a slow disk'],
-    advice: ({ hosts }) => `Find what slows the disk of ${hosts}, or move the data to a faster one.`,
+    advice: ({ hosts }) => `Find what slows the disk of ${hosts}, or move the data to a faster disk.`,
     remedies: ['showHost', 'moveNode'],
     diagnosis: ['diskSlow', 'warn'],
     explains: ['stalled', 'timedOut'],
   },
   nodeUnwatched: {
     rule: ofNode(
-      ({ memberSlot }, { quorum }) => quorum.vouchedFor.includes(memberSlot) && quoted('Its peers know that it works.'),
+      ({ memberSlot }, { quorum }) =>
+        quorum.vouchedFor.includes(memberSlot) && quoted('Its peers report that it is working.'),
     ),
     health: 'warn',
-    says: ['does not answer this console', 'did not answer this console'],
+    says: ['does not respond to this console', 'did not respond to this console'],
     advice: ({ hosts }) => `Check SSH and the load of ${hosts}.`,
     remedies: ['showHost'],
     diagnosis: ['notReporting', 'bad'],
@@ -262,14 +273,17 @@ export const nodeConditions = {
     health: 'note',
     isSummary: true,
     says: ['has a busy host', 'had a busy host'],
-    advice: ({ hosts }) => `See what uses the CPU of ${hosts}.`,
+    advice: ({ hosts }) => `Check which programs are using the CPU on ${hosts}.`,
   },
   quotaNearlyFull: {
     rule: ofNode(({ report }) => {
       const { store, alarms } = report ?? {};
       if (alarms?.length || !store?.quotaBytes || store.bytes < FULL_QUOTA_RATIO * store.quotaBytes) return null;
       const share = `more than ${100 * FULL_QUOTA_RATIO} % of ${formatBytes(store.quotaBytes)}`;
-      return said(`Keys and history take ${share}. Above that, puts are refused.`, `Keys and history took ${share}.`);
+      return said(
+        `Keys and history take ${share}. Above the quota, puts are refused.`,
+        `Keys and history took ${share}.`,
+      );
     }),
     health: 'note',
     says: ['is near the quota', 'was near the quota'],

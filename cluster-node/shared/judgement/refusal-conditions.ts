@@ -15,7 +15,7 @@ const refused = {
 export const refusalConditions = {
   clockBehind: {
     ...refused,
-    rule: atFaultFor({ clock: "By that clock, the cluster's certificates are not valid yet." }),
+    rule: atFaultFor({ clock: "According to that clock, the cluster's certificates are not valid yet." }),
     says: ['has a clock that is behind', 'had a clock that was behind'],
     advice: ({ hosts }) => `Set the clock of ${hosts}, and enable NTP. Nodes reconnect automatically.`,
     remedies: ['showHost'],
@@ -28,15 +28,15 @@ export const refusalConditions = {
     }),
     says: ['has a certificate problem', 'had a certificate problem'],
     advice: ({ hosts }) =>
-      `Check the clock of ${hosts}. If it is right, apply the plan to restore the certificate files, or rotate expired certificates.`,
+      `Check the clock of ${hosts}. If it is correct, apply the plan to restore the certificate files, or rotate expired certificates.`,
     remedies: ['showHost', 'showPlan'],
   },
   peerRefused: {
     ...refused,
     rule: atFaultFor({
       data: 'Data has been lost, or the release is too old.',
-      identity: 'Another node or cluster answers at the peer address.',
-      unknown: 'The peers answer, but reject the connection.',
+      identity: 'Another node or cluster responds at the peer address.',
+      unknown: 'The peers respond, but reject the connection.',
     }),
     says: ['is refused by other nodes', 'was refused by other nodes'],
     advice: ({ nodes }) => `See the log of ${nodes} for the reason. Replace a node that has lost data.`,

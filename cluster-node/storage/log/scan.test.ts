@@ -154,7 +154,7 @@ test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), 
     promised: 20,
     accepted: [entry(4, 20, 'D')],
     droppedBytes,
-    damages: [{ kind: 'tornTail', offset, text: expect.stringContaining('by a crash') }],
+    damages: [{ kind: 'tornTail', offset, text: expect.stringContaining('before a crash') }],
     settle: { offset, zeroBytes: droppedBytes, remove: [] },
     position: { offset, nextNumber: 15, life: 2, headNumber: 13, votes: [{ number: 14 }] },
   });

@@ -260,7 +260,7 @@ export class LogScan {
     if (found.kind === 'record') {
       const { segment, offset, kind, slot } = found.header;
       const what = kind === 'accepted' ? `the value of slot ${slot} is damaged` : `a ${kind} record is damaged`;
-      const text = isTorn ? 'written only in part by a crash, and dropped' : what;
+      const text = isTorn ? 'partially written before a crash, and dropped' : what;
       const { endOffset } = found;
       const damage = isTorn ? 'tornTail' : 'bitRot';
       return { kind: damage, file: segmentFile(segment), offset, endOffset, recordNumber: number, text };
@@ -345,9 +345,9 @@ export class LogScan {
 
 function gapText(gap: Gap, isTorn: boolean): string {
   const bytes = gap.endOffset - gap.offset;
-  if (isTorn) return `${bytes} bytes written only in part by a crash, and dropped`;
+  if (isTorn) return `${bytes} bytes partially written before a crash, and dropped`;
   if (gap.damage === 'missingSegment') return 'the file is missing';
-  if (gap.damage === 'lostWrite') return `${bytes} bytes are zero: what was written here never arrived`;
+  if (gap.damage === 'lostWrite') return `${bytes} bytes are zero: a write never reached the disk`;
   if (gap.damage === 'misdirectedWrite') return `${bytes} bytes hold a record that belongs elsewhere`;
   return `${bytes} bytes changed`;
 }

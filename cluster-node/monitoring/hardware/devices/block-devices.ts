@@ -60,7 +60,7 @@ async function driveChain(name: string, folder: string, files: readonly string[]
     ? chainOf({
         ...drive,
         state: 'unknown',
-        why: "a RAID controller tells its volumes' redundancy only to its maker's tool",
+        why: "a RAID controller reports the redundancy of its volumes only to the vendor's tool",
       })
     : chainOf({ ...drive, state: 'online' });
 }

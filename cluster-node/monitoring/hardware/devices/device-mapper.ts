@@ -23,7 +23,7 @@ const kinds: Readonly<Record<string, Layer['kind']>> = {
 const legStates: Readonly<Record<string, Layer['state']>> = { A: 'online', a: 'syncing', R: 'errors' };
 const UNANSWERED: LayerState = {
   state: 'unknown',
-  why: '`dmsetup status` needs root or the system place, and gave no answer, so only a drive that vanishes is noticed',
+  why: '`dmsetup status` returned nothing (it needs root or the system installation mode), so only missing drives are detected',
 };
 
 /** `members` are keyed by the kernel's names. */

@@ -51,7 +51,7 @@ describe.each([
 ])('a mirror of %s', (name, subject, chain) => {
   const lost = (state: string) =>
     new RegExp(
-      `^bad ${subject}: It lies under the data, and is ${state}\\. The drive that was \\w+ \\(QEMU HARDDISK, serial number ${name}A\\) is missing\\.$`,
+      `^bad ${subject}: It stores node data and is ${state}\\. The drive that was \\w+ \\(QEMU HARDDISK, serial number ${name}A\\) is missing\\.$`,
     );
 
   it('is followed down to its drives', async () => {
@@ -208,13 +208,13 @@ describe('network cards', () => {
   });
 
   it('misses a card that has left its bond, until another has its place', () => {
-    expect(judged([{}, { name: 'eth2' }], [{}], [{}])).toEqual(['It has 1 of its 2 links: eth2 has left it.']);
+    expect(judged([{}, { name: 'eth2' }], [{}], [{}])).toEqual(['It has 1 of its 2 links: eth2 has left the bond.']);
     expect(judged([{}, { name: 'eth2' }], [{}], [{}, { name: 'eth3' }])).toEqual([]);
   });
 
   it('remembers a speed while the link is down', () => {
     expect(judged([{}], [{ link: 'down', speed: null }], [{ speed: 100 }])).toEqual([
-      'It runs at 100 Mbit/s, and had 1 Gbit/s before.',
+      'It runs at 100 Mbit/s, down from 1 Gbit/s.',
     ]);
   });
 

@@ -29,7 +29,7 @@ export async function poolChain(mount: Mount, sources: Sources): Promise<Chain> 
   const isOnline = word === 'ONLINE' && !members.some(lacksDrive);
   if (isOnline && dataErrors) return chainOf({ ...pool, state: 'corrupt' }, members);
   if (word === '' || (isOnline && status === ''))
-    return chainOf({ ...pool, state: 'unknown', why: '`zpool status` gave no answer' }, members);
+    return chainOf({ ...pool, state: 'unknown', why: '`zpool status` returned nothing' }, members);
   const state =
     word === 'ONLINE' && members.some(lacksDrive)
       ? 'degraded'

@@ -48,7 +48,7 @@ describe('what smartctl answers (captures)', () => {
   it('of a virtual disk: nothing, and why', () => {
     const drive = parseDrive(capture('smart-virtual.json'), at);
     expect(drive).toMatchObject({ passed: null, unknown: 'smartctl says: /dev/vda: Unable to detect device type' });
-    expect(parseDrive('', at).unknown).toBe('smartctl gave an answer that is not understood');
+    expect(parseDrive('', at).unknown).toBe('the output of smartctl could not be parsed');
   });
 });
 
@@ -124,7 +124,7 @@ describe('looking for drives', () => {
     expect((await readDrives(parts)).found).toMatchObject([{ device: '/dev/vda', passed: null, unknown: why }]);
     expect(await readDrives({ ...parts, run: async () => null })).toEqual({
       found: [],
-      unknown: 'smartctl is not installed there (package smartmontools)',
+      unknown: 'smartctl is not installed on the host (package smartmontools)',
     });
   });
 

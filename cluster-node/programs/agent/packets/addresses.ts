@@ -16,7 +16,7 @@ const ANY_PORT = 9;
 export async function resolved(texts: readonly string[]): Promise<string[]> {
   const networks = (await Promise.all(texts.map(networksOf))).flat();
   if (networks.length > 0) return [...new Set(networks)];
-  throw failCall('failed', `this host finds no address for ${texts.join(', ')}`, 'give an IP address instead');
+  throw failCall('failed', `this host cannot resolve ${texts.join(', ')}`, 'specify an IP address instead');
 }
 
 async function networksOf(text: string): Promise<string[]> {

@@ -36,11 +36,13 @@ function runNft(words: readonly string[]): Promise<string> {
     execFile('nft', words, options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
       if (error.killed)
-        return reject(failCall('timeout', `${command} did not end within ${formatDuration(NFT_TIMEOUT_MS)}`));
+        return reject(failCall('timeout', `${command} did not finish within ${formatDuration(NFT_TIMEOUT_MS)}`));
       if (error.code === 'ENOENT')
-        return reject(failCall('failed', 'this host has no nft', `install the package nftables there, ${INSTEAD}`));
+        return reject(
+          failCall('failed', 'this host has no nft', `install the nftables package on the host, ${INSTEAD}`),
+        );
       const message = `${command} failed: ${stderr.trim().slice(0, STDERR_CHARACTERS)}`;
-      reject(failCall('failed', message, `check that 'nft list tables' works for root there, ${INSTEAD}`));
+      reject(failCall('failed', message, `check that 'nft list tables' works for root on the host, ${INSTEAD}`));
     });
   });
 }

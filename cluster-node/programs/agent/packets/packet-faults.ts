@@ -40,8 +40,9 @@ async function inject(
   { faultId, fault, ttlMs }: FaultLease & { fault: KernelFault },
   aim: PacketAim | undefined,
 ): Promise<ActiveFault> {
-  if (node.keeper !== 'systemd') throw failCall('refused', 'faults in the kernel need root, and so the place system');
-  if (!aim) throw failCall('badRequest', 'a fault in the kernel needs its aim');
+  if (node.keeper !== 'systemd')
+    throw failCall('refused', 'faults in the kernel need root, which requires the system installation mode');
+  if (!aim) throw failCall('badRequest', 'a fault in the kernel needs a target');
   const { folder, path, table } = placesOf(node, faultId);
   const paths = await pathsOf(fault, await portsOf(node), aim.senders);
   const text = tableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });

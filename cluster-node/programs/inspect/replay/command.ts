@@ -49,7 +49,7 @@ function parseLine<T>(schema: z.ZodType<T>, line: string): T {
   try {
     return schema.parse(JSON.parse(line));
   } catch {
-    throw new Error('the job is not one that this release knows');
+    throw new Error('this release does not support the job');
   }
 }
 

@@ -32,7 +32,7 @@ export async function executeLog(
   for await (const file of piecesOf(job)) {
     if (executor.isDone()) break;
     if (file.piece.firstSlot > machine.appliedUpTo + 1)
-      return { kind: 'badSnapshot', reason: `it ends at slot ${machine.appliedUpTo}, before its note says` };
+      return { kind: 'badSnapshot', reason: `it ends at slot ${machine.appliedUpTo}, earlier than its metadata says` };
     const reason = await execute(file, executor).catch(reasonOf);
     if (reason !== undefined) return { kind: 'badPiece', index: pieces, reason };
     pieces += 1;

@@ -48,10 +48,10 @@ async function* nextFile(parts: Parts): AsyncIterable<Uint8Array> {
 
 /** Yields only authenticated bytes. The library's messages are replaced, because they may quote the secret key. */
 async function* decrypted(bytes: AsyncIterable<Uint8Array>, decrypter: Promise<Decrypter>): AsyncIterable<Uint8Array> {
-  let reason = 'the given secret key does not open it, or its beginning is damaged';
+  let reason = 'the specified secret key does not decrypt it, or its beginning is damaged';
   try {
     const plain = await (await decrypter).decrypt(ReadableStream.from(bytes));
-    reason = 'it is cut off or damaged, and cannot be decrypted';
+    reason = 'it is truncated or damaged, and cannot be decrypted';
     yield* plain;
   } catch (error) {
     const isLocalFailure = (error as NodeJS.ErrnoException).syscall !== undefined;

@@ -141,9 +141,9 @@ test('encrypted pieces are read with the key, and each flaw names its piece', as
   const sealed = { name: `${name}.age`, bytes: Buffer.from(await encrypter.encrypt(bytes)) };
   expect(await replayed([plain, sealed], revision(3), `# comment\n${wrong}\n${identity}\n`)).toMatchObject({ keys: 2 });
   for (const [piece, key, reason] of [
-    [sealed, wrong, 'does not open it'],
-    [{ ...sealed, bytes: sealed.bytes.subarray(0, -1) }, identity, 'cut off or damaged'],
-    [{ name, bytes: bytes.subarray(0, -1) }, '', 'it is cut off'],
+    [sealed, wrong, 'does not decrypt it'],
+    [{ ...sealed, bytes: sealed.bytes.subarray(0, -1) }, identity, 'truncated or damaged'],
+    [{ name, bytes: bytes.subarray(0, -1) }, '', 'it is truncated'],
   ] as const)
     expect(await replayed([plain, piece], revision(3), key)).toEqual({
       kind: 'badPiece',

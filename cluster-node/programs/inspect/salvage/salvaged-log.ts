@@ -47,7 +47,7 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
     const found = recoverLog({ segments, read }, options);
     // No record checks with the salt of another birth.
     if (identity === null && found.position.nextNumber === 1) continue;
-    const amnesia = found.amnesia ?? (mark === null ? 'nobody can tell how long its log was' : null);
+    const amnesia = found.amnesia ?? (mark === null ? 'the original length of its log is unknown' : null);
     if (amnesia !== null) troubles.push(amnesia);
     const entry = (slot: Slot) => {
       const place = found.index.find(slot);

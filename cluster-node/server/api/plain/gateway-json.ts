@@ -105,7 +105,8 @@ export function fieldsIn(rpc: string): Fields {
 
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
 export function namedAsInProtocol(json: unknown, fields: Fields, depth = 0): unknown {
-  if (depth > MAX_JSON_NESTING) throw new RangeError(`lists and objects are nested ${MAX_JSON_NESTING} deep at most`);
+  if (depth > MAX_JSON_NESTING)
+    throw new RangeError(`lists and objects can be nested at most ${MAX_JSON_NESTING} levels deep`);
   if (Array.isArray(json)) return json.map((one) => namedAsInProtocol(one, fields, depth + 1));
   if (!isObject(json)) return json;
   return Object.fromEntries(

@@ -253,7 +253,7 @@ export type Neighbour = z.infer<typeof neighbourSchema>;
 export function neighbourInWords({ resource, kind, name, unit, amount }: Neighbour): string {
   const did = {
     cpu: `used ${formatPercent(amount)} of a CPU`,
-    disk: `wrote ${formatBytes(amount)} a second`,
+    disk: `wrote ${formatBytes(amount)} per second`,
     memory: `held ${formatBytes(amount)}`,
   };
   return `the ${kind} "${name}"${unit ? ` of ${unit}` : ''} ${did[resource]}`;

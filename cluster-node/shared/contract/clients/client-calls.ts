@@ -44,12 +44,12 @@ export type CallOutcome = keyof typeof callOutcomes;
 export const handshakeRefusals = {
   /** Or it is not valid yet. */
   expired: { text: 'expired certificate' },
-  untrusted: { text: 'certificate of another CA' },
+  untrusted: { text: 'certificate from another CA' },
   /** Its open connections count too, when they are closed. */
   revoked: { text: 'revoked certificate' },
   noCertificate: { text: 'no certificate' },
   /** The client broke off the handshake, as clients do that do not accept the node's certificate. */
-  aborted: { text: 'broken off by the client' },
+  aborted: { text: 'aborted by the client' },
   /** No TLS at a port with TLS, or no common version, cipher or protocol. */
   protocol: { text: 'wrong protocol' },
   slow: { text: 'too slow' },

@@ -10,7 +10,7 @@ import { keySelectionSchema } from './key-selection.ts';
 import { spansSchema } from './revision-spans.ts';
 import { authorSchema, stampSchema } from './stamp.ts';
 
-export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'give the 16 hex digits of a lease');
+export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'specify a lease ID of 16 hex digits');
 export const leaseText = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
 export const leaseIdOf = (text: string): bigint => BigInt.asIntN(64, BigInt(`0x${text}`));
 

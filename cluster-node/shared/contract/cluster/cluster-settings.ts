@@ -19,7 +19,7 @@ export const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
 /** The value of a host's label, such as the name of its site. */
 export const labelValueSchema = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value has 1 to 32 lower-case letters, digits, ".", "_" or "-"');
+  .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"');
 
 export const MOST_TLS_SANS = 32;
 /** Lower case. A last label of digits alone is a mistyped IP address, and clients refuse a wildcard such as `*.com`. */

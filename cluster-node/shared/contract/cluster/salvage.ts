@@ -119,7 +119,7 @@ export function formatRanges(ranges: readonly SlotRange[]): string {
 export function parseRanges(text: string): SlotRange[] {
   return (text === '' ? [] : text.split(',')).map((part) => {
     const match = /^(\d+)\.\.(\d+)$/.exec(part);
-    if (match === null) throw new RangeError(`${part} is no range of slots, FROM..TO`);
+    if (match === null) throw new RangeError(`${part} is not a range of slots, FROM..TO`);
     return { from: Number(match[1]), upTo: Number(match[2]) };
   });
 }

@@ -36,7 +36,7 @@ export type FieldOf<S extends SettingName> = (typeof faultSettings)[S]['field'];
 /** How long a fault of any kind lasts. */
 export const faultTtl: FaultSetting = {
   field: 'ttlMs',
-  label: 'Heals by itself after',
+  label: 'Heals automatically after',
   unit: 'ms',
   min: 1000,
   max: 3_600_000,
@@ -64,7 +64,7 @@ export const faultDescriptions = {
     about: 'messages on the links arrive late',
     verb: 'Slow down',
     figures: delayFigures,
-    does: 'delays what it sends on these links',
+    does: 'delays the messages it sends on these links',
     impairs: ({ delayMs, jitterMs }) => ({ delayMs: delayMs + jitterMs, lossRatio: 0 }),
     proof: { withinMs: 1000, seen: 'messages are delayed', unseen: 'nothing was sent on these links yet' },
   }),
@@ -72,7 +72,7 @@ export const faultDescriptions = {
     about: 'some messages on the links are lost',
     verb: 'Lose messages on',
     figures: ({ lossRatio }) => percent(lossRatio),
-    does: 'drops a share of what it sends on these links',
+    does: 'drops some of the messages it sends on these links',
     impairs: ({ lossRatio }) => ({ delayMs: 0, lossRatio }),
     proof: { withinMs: 1000, seen: 'messages are dropped', unseen: 'no message was dropped yet' },
   }),
@@ -89,7 +89,7 @@ export const faultDescriptions = {
   }),
   limitBandwidth: onPackets(['bandwidth'], {
     ...EXCESS_LOST,
-    about: 'each link loses what exceeds a bandwidth',
+    about: 'each link drops traffic above a bandwidth limit',
     verb: 'Limit the bandwidth of',
   }),
   dropLargePackets: onPackets(['size'], {
@@ -97,14 +97,14 @@ export const faultDescriptions = {
     about: 'the links lose only large packets',
     verb: 'Drop large packets on',
   }),
-  cutClients: onClients([], ['kernel', 'node'], { ...ALL_LOST, about: 'clients get no answer', verb: 'Cut off' }),
+  cutClients: onClients([], ['kernel', 'node'], { ...ALL_LOST, about: 'clients get no response', verb: 'Cut off' }),
   resetClients: onClients([], ['kernel', 'node'], {
     ...ALL_LOST,
-    about: 'old and new connections of clients are reset',
+    about: 'existing and new client connections are reset',
     verb: 'Reset',
   }),
   slowClients: onClients(['delay', 'jitter'], ['node'], {
-    about: 'answers and events reach clients late',
+    about: 'responses and events reach clients late',
     verb: 'Slow down',
     figures: delayFigures,
     // `etcdctl` gives up after 5 s, and a new connection waits twice.
@@ -112,12 +112,12 @@ export const faultDescriptions = {
   }),
   loseClientPackets: onClients(['loss'], ['kernel'], {
     ...SOME_LOST,
-    about: 'some packets of clients are lost',
+    about: 'some client packets are lost',
     verb: 'Lose packets of',
   }),
   limitClientBandwidth: onClients(['bandwidth'], ['kernel'], {
     ...EXCESS_LOST,
-    about: 'clients lose what exceeds a bandwidth',
+    about: 'client traffic above a bandwidth limit is dropped',
     verb: 'Limit the bandwidth of',
   }),
   dropLargeClientPackets: onClients(['size'], ['kernel'], {
@@ -144,43 +144,45 @@ export const faultDescriptions = {
     verb: 'Keep crashing',
     figures: ({ upMs }) => `up for ${upMs} ms`,
     does: 'gets SIGKILL, and again after each start',
-    warnings: ({ upMs }) => [`A node works for ${upMs} ms after each start. This estimate treats it as down.`],
+    warnings: ({ upMs }) => [`A node runs for ${upMs} ms after each start. This estimate treats it as down.`],
   }),
   powerCut: onCluster([], {
     ...endedBy('SIGKILL'),
-    about: 'SIGKILL to all nodes at once',
+    about: 'SIGKILL to all nodes simultaneously',
     verb: 'Simulate a power cut of',
     does: 'gets SIGKILL together with the others and stays down',
     warnings: () => [
-      'Only the processes die. A real power cut also loses unsynced data in the caches of kernel and drive; that cannot be done without root.',
+      'Only the processes die. A real power cut also loses unsynced data in the kernel and drive caches, which cannot be simulated without root.',
     ],
   }),
   slowDisk: onNodes(['delay'], {
-    about: 'each write of the log takes longer',
+    about: 'each write to the log takes longer',
     verb: 'Slow down the disk of',
     figures: ({ delayMs }) => `${delayMs} ms per write`,
-    does: 'delays each write of its log',
+    does: 'delays each write to its log',
     // A put may wait for two writes of the log, and `etcdctl` gives up after 5 s.
     votesTooLate: ({ delayMs }) => delayMs >= 2000,
     warnings: ({ delayMs }, { hitsLeader, isInEveryQuorum }) => [
-      ...(isInEveryQuorum ? [`Every quorum needs a slow disk, so each write takes at least ${delayMs} ms.`] : []),
-      ...(hitsLeader ? ["A leader hands over by itself if its disk is much slower than another voter's."] : []),
+      ...(isInEveryQuorum ? [`Every quorum includes a slow disk, so each write takes at least ${delayMs} ms.`] : []),
+      ...(hitsLeader
+        ? ["A leader transfers leadership automatically if its disk is much slower than another voter's."]
+        : []),
     ],
     proof: WRITE_MET,
   }),
   stalledDisk: onNodes([], {
-    about: 'no write of the log returns',
+    about: 'writes to the log hang',
     verb: 'Stall the disk of',
-    does: 'holds back all writes of its log',
+    does: 'blocks all writes to its log',
     disables: 'votes',
     handsOverAfterHeartbeats: 20,
     warnings: () => ['A node with a stalled disk sends heartbeats, but does not vote.'],
     proof: WRITE_MET,
   }),
   fullDisk: onNodes([], {
-    about: 'writes of the log fail with ENOSPC',
+    about: 'writes to the log fail with ENOSPC',
     verb: 'Simulate a full disk on',
-    does: 'fails each write of its log with ENOSPC',
+    does: 'fails each write to its log with ENOSPC',
     disables: 'votes',
     warnings: () => ['At its next write, a node raises an alarm and stops voting. The real disk is not filled.'],
     proof: WRITE_MET,
@@ -188,13 +190,13 @@ export const faultDescriptions = {
   failingDisk: onNodes([], {
     about: 'a write fails with EIO; down until the fault ends',
     verb: 'Simulate a failing disk on',
-    does: 'fails the next write of its log with EIO',
+    does: 'fails the next write to its log with EIO',
     disables: 'process',
     warnings: () => ['At its next write a node exits, and stays down until the fault ends. Its data is not damaged.'],
     proof: WRITE_MET,
   }),
   starvedCpu: onNodes(['cpu'], {
-    about: 'the node runs for only a share of the time',
+    about: 'the node runs for only part of the time',
     verb: 'Starve the CPU of',
     figures: ({ cpuRatio }) => `${percent(cpuRatio)} left`,
     does: 'stops its main thread for a part of each 100 ms',
@@ -264,7 +266,7 @@ function onCluster<S extends SettingName>(settings: S[], rest: Omit<NodeFaultDes
 }
 
 function endedBy(signal: 'SIGTERM' | 'SIGKILL') {
-  const proof = { withinMs: 10_000, seen: 'each process has ended', unseen: 'the process was not seen to end' };
+  const proof = { withinMs: 10_000, seen: 'each process has exited', unseen: 'the process was not seen to exit' };
   return { signal, disables: 'process', proof } as const;
 }
 

@@ -8,11 +8,11 @@ export const MOST_RECEIVERS = 16;
 
 export const receiverNameSchema = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'a name has up to 32 lower-case letters, digits and hyphens');
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'a name can have up to 32 lower-case letters, digits and hyphens');
 export const mailAddressSchema = z
   .string()
   .max(254)
-  .regex(/^[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+$/, 'a mail address looks like ops@example.org');
+  .regex(/^[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+$/, 'specify an email address such as ops@example.org');
 
 export const webhookFormats = ['alertmanager', 'teams', 'discord', 'google-chat'] as const;
 export type WebhookFormat = (typeof webhookFormats)[number];

@@ -23,7 +23,7 @@ export type Keep = z.infer<typeof keepSchema>;
 export const DEFAULT_KEEP: Keep = { hours: 24, days: 7, weeks: 4 };
 
 export const recipientsSchema = z
-  .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'give a public key of age, which begins with "age1"'))
+  .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'specify an age public key, which starts with "age1"'))
   .max(16);
 
 const PLAIN_NAMES = '(/[A-Za-z0-9_][A-Za-z0-9._-]*)+';
@@ -36,7 +36,7 @@ export const folderStoreSchema = z.object({
   path: z
     .string()
     .max(200)
-    .regex(new RegExp(`^${PLAIN_NAMES}$`), 'give an absolute path of letters, digits, ".", "_" and "-"'),
+    .regex(new RegExp(`^${PLAIN_NAMES}$`), 'specify an absolute path of letters, digits, ".", "_" and "-"'),
 });
 
 /** The values of the header `x-amz-server-side-encryption`. */
@@ -50,20 +50,20 @@ export const s3StoreSchema = z.object({
     .max(500)
     .regex(
       new RegExp(`^https?://(${ANY_HOST}${PORT}${PLAIN_NAMES}|${BUCKET_HOST}${PORT})$`),
-      'give https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX], with letters, digits, ".", "_" and "-"',
+      'specify https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX], with letters, digits, ".", "_" and "-"',
     ),
   region: z
     .string()
-    .regex(/^[A-Za-z0-9_-]{1,64}$/, 'give a region such as eu-central-1')
+    .regex(/^[A-Za-z0-9_-]{1,64}$/, 'specify a region such as eu-central-1')
     .default(USUAL_REGION),
-  accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
+  accessKey: z.string().regex(/^[!-~]{1,256}$/, 'specify an access key ID'),
   /** PEM. Missing: the public authorities. */
-  ca: authoritiesSchema.trim().includes('-----BEGIN', 'give certificates in PEM format').optional(),
+  ca: authoritiesSchema.trim().includes('-----BEGIN', 'specify certificates in PEM format').optional(),
   /** The server-side encryption that uploads request. Missing: the bucket's default. */
   sse: z.enum(SSE_ALGORITHMS).optional(),
   sseKmsKeyId: z
     .string()
-    .regex(/^[!-~]{1,2048}$/, 'give the ID, alias or ARN of a KMS key')
+    .regex(/^[!-~]{1,2048}$/, 'specify the ID, alias or ARN of a KMS key')
     .optional(),
 });
 
@@ -148,7 +148,7 @@ export type BackupNote = z.infer<typeof backupNoteSchema>;
 
 /** How a copy differs from its note. null: it does not. */
 export function flawOf(copy: Pick<BackupNote, 'fileBytes' | 'fileSha256'>, note: typeof copy): string | null {
-  if (copy.fileBytes < note.fileBytes) return `it is cut off after ${copy.fileBytes} of ${note.fileBytes} bytes`;
+  if (copy.fileBytes < note.fileBytes) return `it is truncated after ${copy.fileBytes} of ${note.fileBytes} bytes`;
   return copy.fileSha256 === note.fileSha256 ? null : 'it is damaged: its SHA-256 does not match';
 }
 
