@@ -50,7 +50,7 @@ test('leases are named as etcdctl writes them', () => {
     /^renew leases 0000000000000001, .*, 0000000000000008 and 2 more$/,
   );
   const ended = nameOf({ kind: 'leaseEnd', request: [{ id: 10n, renewedAt: 7 }] });
-  expect(ended).toBe('end lease 000000000000000a if not renewed since slot 7');
+  expect(ended).toBe('expire lease 000000000000000a if not renewed since slot 7');
 });
 
 test('a transaction is shown with its condition in words and its branches, of many operations the first', () => {

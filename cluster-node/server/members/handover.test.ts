@@ -36,7 +36,7 @@ test('a second hand-over is refused and the first goes on to its end', async () 
   tell({ kind: 'transferFailed', target: 3, reason: 'of another one' });
   change({ believedLeader: 2, role: 'follower' });
   tell({ kind: 'leaderChanged', leader: 2, ballot: 1026 });
-  expect(await first).toEqual({ outcome: 'transferred', believedLeader: 2, reason: 'node-2 leads' });
+  expect(await first).toEqual({ outcome: 'transferred', believedLeader: 2, reason: 'node-2 is the leader' });
   expect(submitted).toEqual([{ kind: 'transfer', target: 2 }]);
   expect(handover.underWay).toBeNull();
 });

@@ -82,7 +82,7 @@ it.each([SMALL.length, LARGE.length])('leaves nothing of %i bytes that are damag
 it.each([
   [refusal(403, 'AccessDenied', '<Message>It&#39;s\nnot allowed.</Message>'), /403 AccessDenied: It's not allowed$/, 1],
   [refusal(400, 'Bad', `<Message>${S3_LOGIN.sessionToken} ${'f'.repeat(64)}</Message>`), /400 Bad: … …$/, 1],
-  [refusal(500, 'InternalError'), /answers GET with 500 InternalError$/, 5],
+  [refusal(500, 'InternalError'), /responded to GET with 500 InternalError$/, 5],
   [refusal(301, 'PermanentRedirect', '<Endpoint>b.localhost</Endpoint>'), /301 .*b\.localhost/, 1],
   [[200, '<html>Welcome</html>'], /does not respond like an S3 bucket/, 1],
 ] as const)('fails on %j', async (answer, reason, attempts) => {
