@@ -6,7 +6,7 @@ import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import { accessHandlers } from './access-calls.ts';
 
 it.for([
-  [REPLACES_DATA.changes, 'is being worked on'],
+  [REPLACES_DATA.changes, 'is busy with another operation'],
   [ALL_BUT_DATA, 'the nodes were asked'],
 ] as const)('a change of the users beside one of %j ends with "%s"', async ([changes, end]) => {
   const { clusterId } = storedExample;

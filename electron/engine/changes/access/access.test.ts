@@ -134,7 +134,7 @@ it('sets a password, and keeps it and its hash out of answers and the audit', as
 
 it.each<[AccessChange, RegExp]>([
   [{ kind: 'userPassword', user: 'app' }, /can never have a password/],
-  [{ kind: 'userAdd', user: 'app', hasPassword: false, roles: [] }, /exists already/],
+  [{ kind: 'userAdd', user: 'app', hasPassword: false, roles: [] }, /already exists/],
   [{ kind: 'userAdd', user: 'new', hasPassword: false, roles: ['none'] }, /no role none/],
   [{ kind: 'userRoles', user: 'app', grant: [], revoke: ['root'] }, /does not have the role/],
   [{ kind: 'roleRevoke', role: 'app', scope: { kind: 'key', key: 'app/' } }, /no permission for exactly/],
@@ -158,10 +158,10 @@ it('reads a step back that got no answer, and says which steps were made when on
   await expect(make(enable)).rejects.toMatchObject({
     failure: { kind: 'changeUnknown' },
     message: expect.stringMatching(
-      /^Done: Add the user root.* Not confirmed: Give the user root the role root\. Turn/,
+      /^Done: Add the user root.* Not confirmed: Grant the user root the role root\. Turn/,
     ) as string,
   });
-  expect((await make(enable)).outcome).toBe('Done: Give the user root the role root. Turn authentication on.');
+  expect((await make(enable)).outcome).toBe('Done: Grant the user root the role root. Turn authentication on.');
 });
 
 it.each<[AccessChange, RegExp]>([
@@ -169,13 +169,13 @@ it.each<[AccessChange, RegExp]>([
     { kind: 'userAdd', user: 'ann ', hasPassword: true, roles: ['root'] },
     /^The name begins or ends with a space[^\n]*$/,
   ],
-  [{ kind: 'userAdd', user: 'jürgen', hasPassword: false, roles: ['root'] }, /^The user could not log in/],
+  [{ kind: 'userAdd', user: 'jürgen', hasPassword: false, roles: ['root'] }, /^The user would be unable to log in/],
   [{ kind: 'userAdd', user: 'jürgen', hasPassword: true, roles: ['root'] }, /^$/],
-  [{ kind: 'roleAdd', role: 'app', permissions: [below('app/*', 'read')] }, /^The \* is no wildcard/],
+  [{ kind: 'roleAdd', role: 'app', permissions: [below('app/*', 'read')] }, /^The \* is not a wildcard/],
   [{ kind: 'roleAdd', role: 'app', permissions: [below('app/', 'read')] }, /^$/],
   [
     { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'key', key: 'app/' } } },
-    /^This is one key/,
+    /^This matches a single key/,
   ],
 ])('warns of a change that will not do what was meant %#', async (change, warning) => {
   expect((await previewAccess(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);

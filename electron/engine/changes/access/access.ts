@@ -19,7 +19,7 @@ export interface AccessParts extends DataParts {
 }
 
 const LATELY_MS = 3_600_000;
-const CHECK = 'Once a majority works, check the users and roles, and make the changes that are missing.';
+const CHECK = 'Once the cluster has a quorum, check the users and roles, and make the changes that are missing.';
 
 export async function getAccess(
   parts: AccessParts,
@@ -47,7 +47,7 @@ export async function changeAccess(parts: AccessParts, order: AccessOrder): Prom
     const nextStep = 'Nothing was changed. Fix the problem, then try again.';
     throw new FailureError({ kind: 'refused', message: refusals.join(' '), nextStep, remedies });
   }
-  if (steps.length === 0) return { outcome: 'It is so already. Nothing was changed.' };
+  if (steps.length === 0) return { outcome: 'This is already the case. Nothing was changed.' };
   const about = { operationId: newId('a'), kind: order.change.kind, title, why: order.why, plan: null };
   const outcome = await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     for (const [at, step] of steps.entries())
@@ -105,7 +105,7 @@ async function make(nodes: NodesToAsk, step: Step, password: string): Promise<vo
 
 function stoppedAt(at: number, steps: readonly Step[], error: unknown): FailureError {
   const { kind, message, remedies } = failureOf(error);
-  const cause = kind === 'noAnswer' ? 'No majority of the nodes answered.' : message;
+  const cause = kind === 'noAnswer' ? 'No majority of the nodes responded.' : message;
   const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
   return new FailureError({ kind, message: said, nextStep: CHECK, remedies }, { cause: error });
 }

@@ -16,18 +16,18 @@ export function caHandlers(parts: ProvisioningParts) {
   return os.router({
     list: os.list.handler(() => cas.list()),
     request: os.request.handler(async ({ input }) => {
-      const act = { kind: 'caRequest', title: `Write a request for the intermediate ${input.name}` };
+      const act = { kind: 'caRequest', title: `Create a signing request for the intermediate CA ${input.name}` };
       return { request: await audit.act(act, () => cas.request(input)) };
     }),
     add: os.add.handler(({ input }) =>
       audit.act(
-        { kind: 'caImport', title: `Import the intermediate ${input.name}` },
+        { kind: 'caImport', title: `Import the intermediate CA ${input.name}` },
         () => cas.add(input),
         ({ signed }) => signed && `${signed.subject}, ${signed.fingerprint}`,
       ),
     ),
     remove: os.remove.handler(({ input: { name } }) =>
-      audit.act({ kind: 'caRemove', title: `Remove the intermediate ${name}` }, () => cas.remove(name)),
+      audit.act({ kind: 'caRemove', title: `Remove the intermediate CA ${name}` }, () => cas.remove(name)),
     ),
     ofCluster: os.ofCluster.handler(({ input }) => trustOf(parts, input.clusterId)),
     preview: os.preview.handler(({ input }) => previewTrust(parts, input)),

@@ -63,12 +63,15 @@ function judge(rules: Rules, client: Client, requests: readonly NotedRequest[]):
       client.user === null ? `Its certificate names no user. It is refused${unless}.` : `There is no user ${name}.`;
     return { verdict: 'refused', reason: why };
   }
-  if (user.roles.includes(ROOT)) return { verdict: 'admitted', reason: `As ${name}, it may do everything.` };
+  if (user.roles.includes(ROOT)) return { verdict: 'admitted', reason: `As ${name}, it has full access.` };
   const permissions = user.roles.flatMap((role) => roleIn(rules, role)?.permissions ?? []);
   if (permissions.length === 0) return { verdict: 'refused', reason: `The user ${name} has no permissions.` };
   const denied = [...new Set(requests.flatMap((request) => deniedIn(request, permissions)))];
   if (denied.length > 0)
-    return { verdict: 'partlyRefused', reason: `As ${name}, it may not ${listed(denied, 'or')}, which it did.` };
+    return {
+      verdict: 'partlyRefused',
+      reason: `As ${name}, it may not ${listed(denied, 'or')}, which it has been doing.`,
+    };
   const more = permissions.length - NAMED_PERMISSIONS;
   const may = permissions.slice(0, NAMED_PERMISSIONS).map(permissionName).join('; ');
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
@@ -81,5 +84,5 @@ function deniedIn({ method, prefix }: NotedRequest, permissions: readonly Permis
   const used = { kind: 'prefix', key: keyText(Buffer.from(prefix)) } as const;
   const fits = ({ right, scope }: Permission) =>
     (need === undefined || right === need || right === 'readwrite') && overlap(scope, used);
-  return permissions.some(fits) ? [] : [`${need ?? 'use'} keys${prefix === '' ? '' : ` below ${used.key}`}`];
+  return permissions.some(fits) ? [] : [`${need ?? 'use'} keys${prefix === '' ? '' : ` under ${used.key}`}`];
 }

@@ -38,7 +38,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
         steps: rules.isEnabled ? [step.setEnabled(false)] : [],
         warnings: [
           rules.isEnabled &&
-            'Every client with a certificate of the cluster may then do everything. Users and roles are kept.',
+            'Every client with a certificate for the cluster will then have full access. Users and roles are kept.',
         ],
       };
     case 'userAdd':
@@ -65,11 +65,11 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
         title: `Add the role ${change.role}`,
         steps: [step.addRole(change.role), ...change.permissions.map((one) => step.grantPermission(change.role, one))],
         refusals: [
-          roleIn(rules, change.role) !== undefined && `The role ${change.role} exists already.`,
+          roleIn(rules, change.role) !== undefined && `The role ${change.role} already exists.`,
           ...change.permissions.map(noKeys),
         ],
         warnings: [
-          change.role === ROOT && 'The role root may do everything, whatever its permissions are.',
+          change.role === ROOT && 'The role root has full access, regardless of its permissions.',
           spaced(change.role),
           ...change.permissions.map(noPattern),
         ],
@@ -80,7 +80,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
         title: `Delete the role ${change.role}`,
         steps: [step.deleteRole(change.role)],
         refusals: [noRole(rules, change.role), rules.isEnabled && change.role === ROOT && KEEPS_ROOT],
-        warnings: [users.length > 0 && `${listed(users)} will no longer have it.`],
+        warnings: [users.length > 0 && `${listed(users)} will lose this role.`],
       };
     }
     case 'roleGrant': {
@@ -88,7 +88,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
       const before = permissionIn(rules, role, permission.scope);
       const isThere = before?.right === permission.right;
       return {
-        title: `Give the role ${role} a permission`,
+        title: `Grant a permission to the role ${role}`,
         steps: isThere ? [] : [step.grantPermission(role, permission)],
         refusals: [noRole(rules, role), noKeys(permission)],
         warnings: [
@@ -101,7 +101,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
       const { role, scope } = change;
       const isMissing = permissionIn(rules, role, scope) === undefined;
       return {
-        title: `Take a permission from the role ${role}`,
+        title: `Revoke a permission from the role ${role}`,
         steps: [step.revokePermission(role, scope)],
         refusals: [
           noRole(rules, role) || (isMissing && `The role ${role} has no permission for exactly ${scopeName(scope)}.`),
@@ -123,7 +123,7 @@ function enabling(rules: Rules, { hasPassword }: Of<'authEnable'>): Draft {
     refusals: [
       root !== undefined &&
         hasPassword &&
-        'The user root exists already, so this sets no password. Change its password separately.',
+        'The user root already exists, so this does not set a password. Change its password separately.',
     ],
   };
 }
@@ -133,17 +133,17 @@ function addingUser(rules: Rules, { user, hasPassword, roles }: Of<'userAdd'>): 
     title: `Add the user ${user}`,
     steps: [step.addUser(user, hasPassword), ...[...new Set(roles)].map((role) => step.grantRole(user, role))],
     refusals: [
-      userIn(rules, user) !== undefined && `The user ${user} exists already.`,
-      user === CONSOLE_USER && `The name ${user} belongs to the console.`,
+      userIn(rules, user) !== undefined && `The user ${user} already exists.`,
+      user === CONSOLE_USER && `The name ${user} is reserved for the console.`,
       ...roles.map((role) => role !== ROOT && noRole(rules, role)),
     ],
     warnings: [
-      roles.length === 0 && 'Without a role, the user can read and write nothing.',
-      user === 'operator' && 'Every client with the common certificate of the cluster will act as this user.',
+      roles.length === 0 && 'Without a role, the user cannot read or write any keys.',
+      user === 'operator' && "Every client that uses the cluster's shared certificate will act as this user.",
       spaced(user),
       !hasPassword &&
         !certificateUserSchema.safeParse(user).success &&
-        'The user could not log in: it has no password, and Synod issues certificates only for names of up to 64 ASCII letters, digits and _ . @ -.',
+        'The user would be unable to log in: it has no password, and Synod issues certificates only for names of up to 64 ASCII letters, digits and _ . @ -.',
     ],
   };
 }
@@ -168,12 +168,17 @@ function changingRoles(rules: Rules, { user, grant, revoke }: Of<'userRoles'>): 
 
 const noUser = (rules: Rules, name: string) => userIn(rules, name) === undefined && `There is no user ${name}.`;
 const noRole = (rules: Rules, name: string) => roleIn(rules, name) === undefined && `There is no role ${name}.`;
-const spaced = (name: string) => name !== name.trim() && 'The name begins or ends with a space, which is part of it.';
+const spaced = (name: string) =>
+  name !== name.trim() && 'The name begins or ends with a space, which counts as part of the name.';
 
 function noPattern({ scope: { kind, key } }: Permission): string | false {
   if (kind !== 'range' && key.endsWith('*'))
-    return 'The * is no wildcard. For all keys that start with a text, give that text as a prefix.';
-  return kind === 'key' && key.endsWith('/') && 'This is one key. For the keys below it, give it as a prefix.';
+    return 'The * is not a wildcard. To match all keys that start with a string, specify that string as a prefix.';
+  return (
+    kind === 'key' &&
+    key.endsWith('/') &&
+    'This matches a single key. To match the keys under it, specify it as a prefix.'
+  );
 }
 
 const noKeys = ({ scope }: Permission) =>

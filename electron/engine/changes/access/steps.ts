@@ -38,7 +38,7 @@ export function addUser(name: string, hasPassword: boolean): Step {
 
 export function deleteUser(name: string): Step {
   return {
-    text: `Delete the user ${name}. Its logins end at once, and its certificates give no rights.`,
+    text: `Delete the user ${name}. Its sessions end immediately, and its certificates no longer grant access.`,
     send: (client) => client.auth('UserDelete', pb.AuthUserDeleteRequest.encode({ name })),
     after: (rules) => ({ ...rules, users: rules.users.filter((user) => user.name !== name) }),
     isDone: (rules) => userIn(rules, name) === undefined,
@@ -47,7 +47,7 @@ export function deleteUser(name: string): Step {
 
 export function setPassword(name: string): Step {
   return {
-    text: `Give the user ${name} a new password. Logins with the old one end at once.`,
+    text: `Set a new password for the user ${name}. Sessions that used the old password end immediately.`,
     send: (client, password) =>
       client.auth(
         'UserChangePassword',
@@ -60,7 +60,7 @@ export function setPassword(name: string): Step {
 
 export function grantRole(user: string, role: string): Step {
   return {
-    text: `Give the user ${user} the role ${role}.`,
+    text: `Grant the user ${user} the role ${role}.`,
     send: (client) => client.auth('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role })),
     after: (rules) => withRoles(rules, user, (roles) => [...roles, role]),
     isDone: (rules) => userIn(rules, user)?.roles.includes(role) === true,
@@ -69,7 +69,7 @@ export function grantRole(user: string, role: string): Step {
 
 export function revokeRole(name: string, role: string): Step {
   return {
-    text: `Take the role ${role} from the user ${name}.`,
+    text: `Revoke the role ${role} from the user ${name}.`,
     send: (client) => client.auth('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role })),
     after: (rules) => withRoles(rules, name, (roles) => roles.filter((one) => one !== role)),
     isDone: (rules) => userIn(rules, name)?.roles.includes(role) !== true,
@@ -112,7 +112,7 @@ export function grantPermission(name: string, permission: Permission): Step {
 export function revokePermission(role: string, scope: Scope): Step {
   const request = { role, ...rangeOf(scope) };
   return {
-    text: `Take the permission for ${scopeName(scope)} from the role ${role}.`,
+    text: `Revoke the permission for ${scopeName(scope)} from the role ${role}.`,
     send: (client) => client.auth('RoleRevokePermission', pb.AuthRoleRevokePermissionRequest.encode(request)),
     after: (rules) => withPermission(rules, role, { scope, now: [] }),
     isDone: (rules) => permissionIn(rules, role, scope) === undefined,

@@ -20,7 +20,7 @@ function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
 
 it('abandons a new authority, and warns of the clients that have moved', () => {
-  const warnings = [expect.stringContaining('clients with files of the given-up CA are refused')];
+  const warnings = [expect.stringContaining('clients with files from the abandoned CA are refused')];
   expect(judged(paused, 'provisioned')).toEqual({ offers: 1, instead: [], warnings });
 });
 
@@ -38,7 +38,7 @@ it('refuses to skip stages for nodes that load certificates only at their start'
 });
 
 it('abandons only the other change if there are two', () => {
-  const warnings = [expect.stringContaining('certificates stays')];
+  const warnings = [expect.stringContaining('certificate replacement is not affected')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
 });
 

@@ -16,7 +16,7 @@ import { backMs } from './on-node.ts';
 
 export const abandon: ActionKind<ActionOf<'abandon'>> = {
   recordedAs: 'membersChange',
-  title: ({ cluster }) => `Abandon the unfinished change of ${cluster.name}`,
+  title: ({ cluster }) => `Abandon the unfinished change to ${cluster.name}`,
   words: () => ({ run: 'Abandon' }),
   alias: 'give up cancel undo unfinished',
   offers(status) {
@@ -26,7 +26,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   },
   already: (status) =>
     status.configId > 0 && unfinishedOf(status).length === 0
-      ? `Every change of ${status.cluster.name} has finished`
+      ? `Every change to ${status.cluster.name} has already finished`
       : null,
   consequence(status) {
     const { kind, given, refusals, effects } = abandonmentOf(status);
@@ -56,10 +56,10 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     const { kind, given, effects, staying } = abandonmentOf(status);
     const outcome = await port.abandon(clusterId, given, run);
     if (outcome !== null) return outcome;
-    if (kind === 'destruction' && beforeDestroy === 'provisioned') return `${cluster} stays as it is.`;
+    if (kind === 'destruction' && beforeDestroy === 'provisioned') return `${cluster} is left unchanged.`;
     if (kind === 'destruction') {
       run.recommend([{ kind: 'applyPlan', cluster }]);
-      return `${cluster} stays. Apply the plan: it starts nodes that were stopped, and tells other consoles.`;
+      return `${cluster} is kept. Apply the plan to start the nodes that were stopped and to inform other consoles.`;
     }
     if (kind && given.every((one) => one.kind === 'steps')) return effects.join(' ');
     run.recommend([
@@ -67,7 +67,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
       { kind: 'applyPlan', cluster },
       ...(remediesOf(staying.map(({ advice }) => advice)).remedies ?? []),
     ]);
-    return [...effects, 'Abandoning changes no host: review the plan and apply it.'].join(' ');
+    return [...effects, 'Abandoning does not change any host: review the plan and apply it.'].join(' ');
   },
 };
 
@@ -78,9 +78,10 @@ function abandonmentOf(status: ClusterStatus) {
   const staying = unfinished.filter((one) => one.kind === 'certificates' && !given.includes(one));
   const effects = [
     ...given.flatMap(({ ifAbandoned }) => ifAbandoned ?? []),
-    ...(status.keys?.replacement && staying.length > 0 ? ['The replacement of certificates stays as it is.'] : []),
+    ...(status.keys?.replacement && staying.length > 0 ? ['The certificate replacement is not affected.'] : []),
   ];
-  if (effects.length === 0) effects.push('Nothing can be taken back: what is left makes all hosts alike.');
+  if (effects.length === 0)
+    effects.push('Nothing can be reverted: the remaining steps bring all hosts to the same state.');
   const refusals = given.find(({ stays }) => stays?.length)?.stays ?? [];
   return { kind: given[0]?.kind, given, refusals, effects, staying };
 }
@@ -93,9 +94,11 @@ function takingBack(status: ClusterStatus, draft: Draft): Draft {
   const silent = isBegun ? members.filter(({ fresh }) => !fresh) : [];
   const warnings = [
     ...draft.warnings,
-    ...(isBegun ? ['All nodes stop for that, so clients get no answers meanwhile.'] : []),
+    ...(isBegun ? ['This stops all nodes, so clients get no responses in the meantime.'] : []),
     ...(hasRun
-      ? ['Clients that have read the new data saw a higher revision than the old data has: restart those that watch.']
+      ? [
+          'Clients that have read the new data saw a higher revision than the old data has: restart the clients that use watches.',
+        ]
       : []),
     ...silent.map(({ name }) => `${name} is not reporting. Unless its disk can be read, nothing is abandoned.`),
   ];

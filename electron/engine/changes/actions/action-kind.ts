@@ -50,7 +50,7 @@ interface Description<A extends Action> {
   /** The actions of this kind that make sense now, for menus and the command palette. */
   offers(status: ClusterStatus): readonly A[];
   /**
-   * Describes the state if the action has nothing to do: "node-2 runs". null: there is work to do, or it is unknown.
+   * Describes the state if the action has nothing to do: "node-2 is already running". null: there is work, or it is unknown.
    */
   already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */

@@ -36,7 +36,7 @@ export async function catchUp(
     if (level.kind === 'pointless') {
       const { members } = port.status(began.clusterId);
       const running = members.filter((member) => member.alive).length;
-      const waits = `waits for a quorum: ${running} of ${members.length} nodes are running`;
+      const waits = `is waiting for a quorum: ${running} of ${members.length} nodes are running`;
       outcome = `${name} ${at.what}; it ${waits}.`;
       return { state: 'skipped', detail: waits };
     }
@@ -47,7 +47,7 @@ export async function catchUp(
     }
     const seconds = ((port.clock() - began.atUnixMs) / 1000).toFixed(1);
     outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await newLeader(port, run, began)}`;
-    return { state: 'succeeded', detail: `decided up to ${level.decidedUpTo}` };
+    return { state: 'succeeded', detail: `decided up to slot ${level.decidedUpTo}` };
   });
   return outcome;
 }

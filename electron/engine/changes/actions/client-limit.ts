@@ -30,14 +30,14 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
     warnings: [
       describeMatches(status, client),
       rate === 0
-        ? 'All its requests are refused with "too many requests". Its watches and its waits for locks are cancelled.'
+        ? 'All its requests are refused with "too many requests". Its watches and its pending lock requests are cancelled.'
         : 'Requests over the rate are refused with "too many requests". Its existing watches stay open.',
       'It can still renew its leases and keep its locks, unless it must log in again and the limit refuses that.',
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
         .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
     ],
-    runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' at all nodes together'}`),
+    runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' across all nodes'}`),
     undo: `Remove the limit. It expires after ${formatDuration(durationMs)}.`,
     after: connectivityNow(status),
   }),
@@ -68,7 +68,7 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
       refusals: [
         ...unreachable(status),
         ...meant.map((one) =>
-          advice(`The limit is on "${one}". Give that name.`, { kind: 'unlimitClient', cluster, client: one }),
+          advice(`The limit is on "${one}". Specify that name.`, { kind: 'unlimitClient', cluster, client: one }),
         ),
       ],
       warnings: [
@@ -101,7 +101,7 @@ function unreachable(status: ClusterStatus): Advice[] {
 function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
   if (client.startsWith(CONSOLE_USER)) return ['A console cannot be limited. Choose another client.'];
   if (limitsOf(status).filter((limit) => limit.client !== client).length >= MAX_CLIENT_LIMITS)
-    return [`A cluster can have ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
+    return [`A cluster can have at most ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
   const older = status.members.filter(({ sample }) => sample && !sample.serving?.limits).map(({ name }) => name);
   if (older.length === 0) return [];
   const text = `The release on ${listed(older)} cannot enforce a limit. Apply the plan to upgrade the cluster.`;
@@ -151,9 +151,11 @@ async function send(
   const notes = after.members.flatMap(({ nodeId, name }) => {
     const answer = answers[asked.findIndex((one) => one.nodeId === nodeId)];
     if (answer?.status === 'fulfilled')
-      return answer.value.isStored ? [] : `${name} could not store this; after a restart it must learn it from a peer.`;
+      return answer.value.isStored
+        ? []
+        : `${name} could not store the change; after a restart it must get the change from a peer.`;
     if (confirming(after).some((one) => one.nodeId === nodeId)) return [];
-    return `${name} has not confirmed this; it learns of it when it connects to a peer.`;
+    return `${name} has not confirmed the change; it will receive the change when it connects to a peer.`;
   });
   return [done, ...notes].join(' ');
 }

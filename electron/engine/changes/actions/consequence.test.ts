@@ -58,7 +58,9 @@ it('predicts that disarming lets puts through, unless the quota is reached too',
     );
   expect(under('activated').result).toBe('Puts are accepted again.');
   expect(under('activated', 'memoryShort').result).toBeUndefined();
-  expect(under('activated', 'memoryShort').warnings).toEqual([expect.stringMatching(/^Puts stay refused at node-2/)]);
+  expect(under('activated', 'memoryShort').warnings).toEqual([
+    expect.stringMatching(/^Puts are still refused on node-2/),
+  ]);
 });
 
 it('refuses a limit that a node could not enforce, and warns if no known client matches', () => {
@@ -84,20 +86,20 @@ describe('refusals', () => {
       'host lost',
       { voters: 3, change: { 2: { ageMs: 9000 } }, unaskable: [2] },
       onNode('nodeStop', 2),
-      'host-2 cannot be reached now, so nothing can be done to node-2 on it.',
+      'host-2 cannot be reached now, so node-2 cannot be controlled.',
     ],
-    ['target down', { voters: 3, change: { 2: stopped } }, failover(2), 'node-2 does not run.'],
+    ['target down', { voters: 3, change: { 2: stopped } }, failover(2), 'node-2 is not running.'],
     [
       'target cut off',
       { voters: 3, change: { 2: minority } },
       failover(2),
-      'node-2 does not reach a quorum: it is cut off.',
+      'node-2 cannot reach a quorum: it is cut off.',
     ],
     [
       'no leader',
       { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
       failover(2),
-      'There is no leader that could hand over. None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
+      'There is no leader, so leadership cannot be transferred. None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
     ],
     ['unknown member', { voters: 3 }, cut([{ from: 1, to: 9 }]), 'There is no member 1 → 9.'],
     ['link to itself', { voters: 3 }, cut([{ from: 1, to: 1 }]), 'A node cannot be cut off from itself.'],
@@ -127,14 +129,14 @@ describe('refusals', () => {
 
 describe('what is there already', () => {
   it.each<[string, Example, Action, string]>([
-    ['stopped', { voters: 3, change: { 2: stopped } }, onNode('nodeStop', 2), 'node-2 is stopped'],
-    ['running', { voters: 3 }, onNode('nodeStart', 2), 'node-2 runs'],
-    ['running', { voters: 3 }, { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] }, 'node-2 runs'],
-    ['leading', { voters: 3 }, failover(1), 'node-1 leads'],
+    ['stopped', { voters: 3, change: { 2: stopped } }, onNode('nodeStop', 2), 'node-2 is already stopped'],
+    ['running', { voters: 3 }, onNode('nodeStart', 2), 'node-2 is already running'],
+    ['running', { voters: 3 }, { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] }, 'node-2 is already running'],
+    ['leading', { voters: 3 }, failover(1), 'node-1 is already the leader'],
   ])('%s: nothing is run, and that is said', (_, example, action, what) => {
     const told = consequence(example, action);
     expect(told).toMatchObject({ refusals: [], runs: [], expectedUnavailabilityMs: 0, undo: null });
-    expect(told.warnings).toEqual([`${what} already; nothing to do.`]);
+    expect(told.warnings).toEqual([`${what}; nothing to do.`]);
     expect(told.after).toEqual(told.before);
   });
 
@@ -149,7 +151,7 @@ describe('what would happen', () => {
     expect(consequence({ voters: 3 }, onNode('nodeStop', 3))).toMatchObject({
       refusals: [],
       warnings: ['Afterwards no further failure is tolerated.'],
-      runs: [{ host: 'host-3', what: 'stop node-3 and its supervisor; its data stays' }],
+      runs: [{ host: 'host-3', what: 'stop node-3 and its supervisor; its data is kept' }],
       before: { working: 3, size: 2, voters: 3, tolerates: 1, writable: true },
       after: { working: 2, size: 2, voters: 3, tolerates: 0, writable: true },
       predictedLeader: nodeIdOf(1),
@@ -162,8 +164,8 @@ describe('what would happen', () => {
     const told = consequence({ voters: 3 }, onNode('nodeKill', 1));
     expect(told).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
     expect(told.warnings).toEqual([
-      'node-1 leads. Writes stop for about 350 ms, until node-2 or node-3 leads.',
-      'The supervisor of node-1 restarts it automatically. It is back after about 2 s; until then the cluster tolerates fewer failures.',
+      'node-1 is the leader. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
+      'The supervisor of node-1 restarts it automatically. The node will be back in about 2 s; until then the cluster tolerates fewer failures.',
       'Until then no further failure is tolerated.',
     ]);
     expect(told.undo).toBeNull();
@@ -203,7 +205,7 @@ describe('what would happen', () => {
       predictedLeader: nodeIdOf(3),
       expectedUnavailabilityMs: 11,
       undo: 'Move leadership back to node-1.',
-      runs: [{ host: 'host-1', what: 'node-1 hands leadership to node-3' }],
+      runs: [{ host: 'host-1', what: 'node-1 transfers leadership to node-3' }],
     });
   });
 
@@ -218,11 +220,11 @@ describe('what would happen', () => {
       cutLinks: links,
     });
     expect(told.warnings).toContain(
-      'node-1 loses its quorum. Writes stop for about 350 ms, until node-2 or node-3 leads.',
+      'node-1 loses its quorum. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
     );
     expect(told.runs[0]).toEqual({
       host: 'host-1',
-      what: 'node-1 sets the fault to end in 30 s, then drops what it sends to node-2 and node-3 and what it receives from node-2 and node-3',
+      what: 'node-1 sets the fault to expire in 30 s, then drops messages to node-2 and node-3 and messages from node-2 and node-3',
     });
   });
 
@@ -230,15 +232,15 @@ describe('what would happen', () => {
     const told = consequence({ voters: 5 }, cut(bridge(3, [1, 2, 3, 4, 5])));
     expect(told).toMatchObject({ predictedLeader: nodeIdOf(1), expectedUnavailabilityMs: 0, after: { working: 3 } });
     expect(told.warnings).toContain(
-      'node-4 and node-5 are cut off from the leader until it heals, but keep up through other nodes.',
+      'node-4 and node-5 are cut off from the leader until the partition heals, but keep up through other nodes.',
     );
   });
 
   it('only nodes without any way to the leader fall behind', () => {
     const told = consequence({ voters: 5 }, cut([...isolate(5, [1, 2, 3, 4, 5]), ...between([[1], [4]])]));
-    expect(told.warnings).toContain('node-5 falls behind until it heals.');
+    expect(told.warnings).toContain('node-5 falls behind until the partition heals.');
     expect(told.warnings).toContain(
-      'node-4 is cut off from the leader until it heals, but keeps up through other nodes.',
+      'node-4 is cut off from the leader until the partition heals, but keeps up through other nodes.',
     );
   });
 
@@ -269,7 +271,7 @@ describe('what would happen', () => {
     expect(told).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
     expect(told.warnings).toEqual([
       'Writes may stop: 1 of 3 voters would work together, 2 are needed.',
-      'node-3 is not reporting; the figures count only the other nodes.',
+      'node-3 is not reporting; these numbers include only the other nodes.',
     ]);
   });
 
@@ -277,6 +279,6 @@ describe('what would happen', () => {
     const told = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
     expect(told).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
     expect(told.warnings).toContain('The data of orders is deleted on every node (12 keys).');
-    expect(told.warnings).toContainEqual(expect.stringContaining('any earlier ones on its hosts are deleted'));
+    expect(told.warnings).toContainEqual(expect.stringContaining('any earlier backups on the hosts are deleted'));
   });
 });

@@ -37,10 +37,10 @@ export function consentToCheck({ before, after, consent }: Consequence): Consent
   return consent?.outage || consent?.abandons !== undefined || after.working < before.working ? consent : undefined;
 }
 
-/** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
+/** "node-2 is already the leader; nothing to do." null: there is something to do, or that is unknown. */
 export function alreadyThere(status: ClusterStatus, action: Action): string | null {
   const what = kindOf(action).already?.(status, action) ?? null;
-  return what === null ? null : `${what} already; nothing to do.`;
+  return what === null ? null : `${what}; nothing to do.`;
 }
 
 export function wordsOf(status: ClusterStatus, action: Action): Consequence['words'] {
@@ -71,7 +71,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
   } else if (after.writable && draft.stopsVoter && draft.after.cut.length > 0 && serving.length < status.quorumSize) {
     after.writable = null;
-    warnings.unshift('Writes may stop: not all nodes that remain reach the present leader.');
+    warnings.unshift('Writes may stop: not all remaining nodes can reach the current leader.');
   } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
@@ -79,7 +79,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
   warnings.push(...hangingDisks(status));
   if (unheard.length > 0)
     warnings.push(
-      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; the figures count only the other nodes.`,
+      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; these numbers include only the other nodes.`,
     );
   return {
     ...objections(draft.refusals, warnings),

@@ -26,7 +26,7 @@ export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);
     const status = await awaitReports(nodes, { clusterId, signal }, (now) => !isArmed(now));
-    const outcome = ended.length === 0 ? 'No activated alarm is left.' : `Disarmed ${listed(ended)}.`;
+    const outcome = ended.length === 0 ? 'No activated alarms remain.' : `Disarmed ${listed(ended)}.`;
     return [outcome, ...stayingAlarms(status)].join(' ');
   },
 };
@@ -39,6 +39,6 @@ function stayingAlarms({ members }: ClusterStatus): string[] {
   const full = members.filter(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort'));
   if (full.length === 0) return [];
   return [
-    `Puts stay refused at ${listed(full.map(({ name }) => name))}: the alarm of the quota ends only when there is room again.`,
+    `Puts are still refused on ${listed(full.map(({ name }) => name))}: the quota alarm clears only when space is freed.`,
   ];
 }

@@ -63,7 +63,7 @@ describe('a failover to a node that cannot lead', () => {
 
   it('does not call it cut off if its disk hangs', () => {
     const { refusals } = toSecond({ change: { 2: { isDiskHanging: true } } });
-    expect(refusals).toEqual(['node-2 is not voting, so it cannot lead.']);
+    expect(refusals).toEqual(['node-2 is not voting, so it cannot become the leader.']);
   });
 
   it('does not call it cut off if the others cannot vote', () => {

@@ -31,7 +31,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
   },
   already: ({ members, leader }, { target }) => {
     const member = members.find((one) => one.nodeId === target);
-    return member && member.memberSlot === leader?.memberSlot ? `${member.name} leads` : null;
+    return member && member.memberSlot === leader?.memberSlot ? `${member.name} is already the leader` : null;
   },
   consequence: (status, action) =>
     onNode(status, action.target, (target) => {
@@ -39,7 +39,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
       return {
         refusals: refusals(status, target, leader),
         warnings: [...farBehind(status, target, leader), ...outsideSite(status, target)],
-        runs: leader ? [runsOn(status, leader, `${leader.name} hands leadership to ${target.name}`)] : [],
+        runs: leader ? [runsOn(status, leader, `${leader.name} transfers leadership to ${target.name}`)] : [],
         after: { ...connectivityNow(status), leader: target.memberSlot },
         interruptionMs: transferMs(leader, target),
         undo: leader ? `Move leadership back to ${leader.name}.` : null,
@@ -53,9 +53,12 @@ function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberSta
   if (!leader) return [nobodyLeads(status)];
   if (maintenanceOf(status)?.nodeId === target.nodeId) {
     const host = status.hosts.get(target.hostId)?.name;
-    return [advice(`${target.name} is in maintenance, so it does not lead.`, { kind: 'endMaintenance', host })];
+    return [
+      advice(`${target.name} is in maintenance, so it cannot become the leader.`, { kind: 'endMaintenance', host }),
+    ];
   }
-  if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
+  if (target.alive === null)
+    return [`${target.name} is not reporting, so it is unknown whether it can become the leader.`];
   const candidates = availabilityAt(connectivityNow(status), status.quorumSize).candidates;
   if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot)) return [whyUnfit(status, target)];
   return unaskable(status, leader);
@@ -70,18 +73,18 @@ function whyUnfit(status: ClusterStatus, target: MemberStatus): Advice {
   if (target.pausedBy !== null) return advice(`${name} is paused. Heal that fault first.`, heal);
   if (fault)
     return advice(`${name} is disabled by an injected fault (${faultName(fault.kind)}). Heal that fault first.`, heal);
-  if (!target.alive) return advice(`${name} does not run.`, { kind: 'startNode', cluster, node: name });
-  if (target.standing !== 'voter' || !votes(target)) return `${name} is not voting, so it cannot lead.`;
+  if (!target.alive) return advice(`${name} is not running.`, { kind: 'startNode', cluster, node: name });
+  if (target.standing !== 'voter' || !votes(target)) return `${name} is not voting, so it cannot become the leader.`;
   if (status.working.length < status.quorumSize)
     return advice(`${name} cannot take over without a quorum. ${healthOf(status).detail}`, ...waysBack(status));
-  return advice(`${name} does not reach a quorum: it is cut off.`, ...(isCutByFault(target, status) ? [heal] : []));
+  return advice(`${name} cannot reach a quorum: it is cut off.`, ...(isCutByFault(target, status) ? [heal] : []));
 }
 
 function outsideSite(status: ClusterStatus, target: MemberStatus): string[] {
   const site = status.cluster.settings?.leaderSite;
   if (site === undefined || isInLeaderSite(status, target)) return [];
   return [
-    `${target.name} is outside the preferred site ${site}. It leads until it fails, restarts, or leadership is moved again.`,
+    `${target.name} is outside the preferred site ${site}. It remains the leader until it fails, restarts, or leadership is moved again.`,
   ];
 }
 

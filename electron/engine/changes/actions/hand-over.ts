@@ -28,7 +28,7 @@ const MAX_ATTEMPTS = 3;
 const MAX_LEADERS = 6;
 /** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
-const HAND_OVER = 'Hand over';
+const HAND_OVER = 'Transfer leadership';
 const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
 
 /** `isChosen`: the operator wants this leader. Otherwise leadership may return to a preferred site afterwards. */
@@ -45,7 +45,7 @@ export async function runFailover(
   const target = memberOf(before, at.target);
   const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
   if (!leader) throw noLeader(before);
-  if (leader === target) return `${target.name} leads.`;
+  if (leader === target) return `${target.name} is the leader.`;
   const host = hostOf(before, leader);
   const handOver = { hostId: leader.hostId, host, step: HAND_OVER };
   run.announce([handOver, CONFIRM]);
@@ -55,9 +55,9 @@ export async function runFailover(
   await run.step(handOver, async () => {
     const transferred = await transfer(port, run, { ...at, leader, target, onMoved: (led) => (last = led) });
     if (!transferred)
-      return { state: 'unknown', detail: 'no answer in time; checking which leader the majority follows' };
+      return { state: 'unknown', detail: 'no response in time; checking which leader the majority follows' };
     tookMs = port.clock() - began;
-    return { state: 'succeeded', detail: `answered after ${tookMs.toFixed(0)} ms` };
+    return { state: 'succeeded', detail: `responded after ${tookMs.toFixed(0)} ms` };
   });
   const ballot = await confirm(port, run, { ...at, last });
   const since = { clusterId: at.clusterId, sinceUnixMs: began - 1, signal: run.signal };
@@ -66,7 +66,7 @@ export async function runFailover(
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
     gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
-  return `${leader.name} handed leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
+  return `${leader.name} transferred leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
 }
 
 /** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
@@ -82,7 +82,10 @@ export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus 
 
 /** The refusal for a cluster without a leader. It names the missing nodes. */
 export function nobodyLeads(status: ClusterStatus): Advice {
-  return advice(`There is no leader that could hand over. ${healthOf(status).detail}`, ...waysBack(status));
+  return advice(
+    `There is no leader, so leadership cannot be transferred. ${healthOf(status).detail}`,
+    ...waysBack(status),
+  );
 }
 
 function noLeader(status: ClusterStatus): FailureError {
@@ -93,7 +96,7 @@ function noLeader(status: ClusterStatus): FailureError {
     message: textOf(refusal),
     nextStep:
       working.length < quorumSize
-        ? `Bring nodes back until ${quorumSize} are working; they then elect a leader by themselves.`
+        ? `Bring nodes back until ${quorumSize} are working; they then elect a leader automatically.`
         : 'Try again in a few seconds: an election should be over by then.',
     ...remediesOf([refusal]),
   });
@@ -168,7 +171,7 @@ async function askToHandOver(
       kind: 'transferFailed',
       host,
       command: commandOf(nodeId),
-      message: `${name} could not hand over: ${answer.reason}`,
+      message: `${name} could not transfer leadership: ${answer.reason}`,
       nextStep: 'Check which node is the leader now, then try again.',
     });
   } catch (error) {
@@ -210,8 +213,8 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
   return new FailureError({
     kind: 'transferFailed',
     message: leader
-      ? `${leader.name} leads under ballot ${formatBallot(status.leader?.ballot ?? 0)}, not ${wanted}.`
-      : `There is still no leader ${formatDuration(limitMs.election)} after the hand-over to ${wanted}.`,
+      ? `${leader.name} is the leader (ballot ${formatBallot(status.leader?.ballot ?? 0)}), not ${wanted}.`
+      : `There is still no leader ${formatDuration(limitMs.election)} after the leadership transfer to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

@@ -20,7 +20,7 @@ export const heal: ActionKind<ActionOf<'heal'>> = {
   offers: () => [],
   already: (status, { faultId }) => {
     const fault = faultOf(status, faultId);
-    return fault && holdingFaults([fault]).length === 0 ? 'The fault is over' : null;
+    return fault && holdingFaults([fault]).length === 0 ? 'The fault is no longer active' : null;
   },
   consequence: (status, { faultId }) => {
     const fault = faultOf(status, faultId);
@@ -68,10 +68,12 @@ function healing(
   const unaskable = holders.filter((member) => !status.hosts.get(member.hostId)?.agentConnected);
   return {
     refusals: at.refusals,
-    warnings: unaskable.map((member) => `${member.name} cannot be reached now: it heals by itself at its deadline.`),
+    warnings: unaskable.map(
+      (member) => `${member.name} cannot be reached now: it heals automatically when the fault expires.`,
+    ),
     runs: holders
       .filter((member) => !unaskable.includes(member))
-      .map((member) => runsOn(status, member, `${member.name} ends the fault and confirms that it has ended`))
+      .map((member) => runsOn(status, member, `${member.name} removes the fault and confirms the removal`))
       .concat(undos),
     after: {
       ...now,
@@ -80,6 +82,6 @@ function healing(
       impairments: impairmentsOf(staying),
     },
     quorumBackMs: electionMs(status),
-    undo: 'Inject it again.',
+    undo: 'Inject the fault again.',
   };
 }

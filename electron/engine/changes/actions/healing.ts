@@ -22,7 +22,7 @@ import { type FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 import { together, undoCommand, undoCommands } from './undoing.ts';
 
-const HEAL = 'End the fault and verify';
+const HEAL = 'Remove the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
 const STILL_HELD = 'stillHeld';
 /** A peer counts as connected if it was heard within this time. Heartbeats are much more frequent. */
@@ -97,7 +97,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
         }
         return healed
           ? { state: 'succeeded', healed, detail: `${node.name} no longer has the fault` }
-          : { ...idle, detail: `${node.name} is not running: the fault ended with its process` };
+          : { ...idle, detail: `${node.name} is not running: the fault ended when its process exited` };
       }),
     ),
   );
@@ -110,7 +110,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
   if (unhealed.length > 0)
     return {
       state: 'unknown',
-      outcome: `${listed(unhealed)} could not be reached: they heal by themselves at the deadline. The others are healed.`,
+      outcome: `${listed(unhealed)} could not be reached: the fault expires there automatically at its deadline. The other nodes are healed.`,
     };
   if (faultIds.size === 0) return 'No node has an active fault.';
   const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
@@ -154,8 +154,8 @@ function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
   return new FailureError({
     kind: STILL_HELD,
     command: `synod-node agent: healFault ${node.nodeId}`,
-    message: `${node.name} was told to end the fault, but it is still active.`,
-    nextStep: `Heal it again; ${node.name} ends it by itself in ${seconds} s, and restarting ${node.name} ends it at once.`,
+    message: `${node.name} was asked to remove the fault, but the fault is still active.`,
+    nextStep: `Heal the fault again. It expires automatically in ${seconds} s, and restarting ${node.name} removes it immediately.`,
   });
 }
 
@@ -207,7 +207,7 @@ async function hearAgain(
           : 'Every link that was cut';
     const seen = heard
       ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} connected again.`
-      : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not hear all peers yet.`;
+      : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not receive messages from all peers yet.`;
     sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
     return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
   });

@@ -17,5 +17,5 @@ export function whyIdle({ hosts }: ObservedCluster, member: MemberStatus): strin
   if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be reached';
   if (member.pausedBy !== null) return 'is paused';
   if (member.disabledBy.some(({ disables }) => disables === 'process')) return 'is down because of an injected fault';
-  return member.fresh ? 'does not answer' : 'is not reporting';
+  return member.fresh ? 'does not respond' : 'is not reporting';
 }

@@ -165,7 +165,7 @@ describe('faults', () => {
 
   it('are held by every end and proved to bite, then healed by all', async () => {
     expect((await inject()).outcome).toBe(
-      'Cut 4 links on 3 nodes (node-1 cut off from node-2 and node-3); 15 messages dropped already.',
+      'Cut 4 links on 3 nodes (node-1 cut off from node-2 and node-3); 15 messages already dropped.',
     );
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'active', healsAtUnixMs: NOW + 30_000 });
     const healing = perform((run) => healFault(port, run, { clusterId, faultId }));
@@ -205,8 +205,8 @@ describe('faults', () => {
       failure: {
         kind: 'stillHeld',
         host: 'host-2',
-        message: 'node-2 was told to end the fault, but it is still active.',
-        nextStep: expect.stringContaining('Heal it again') as string,
+        message: 'node-2 was asked to remove the fault, but the fault is still active.',
+        nextStep: expect.stringContaining('Heal the fault again') as string,
       },
     });
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'active' });

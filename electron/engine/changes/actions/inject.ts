@@ -50,7 +50,7 @@ export async function injectFault(port: FaultPort, run: OperationRun, injection:
 }
 
 export function undoOf(ttlMs: number): string {
-  return `Heal it. It ends by itself after ${formatDuration(ttlMs)}, with or without this console.`;
+  return `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`;
 }
 
 function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
@@ -68,7 +68,7 @@ async function injectOnAll(
       run.step(stepOf(port, injection, holder), async () => {
         const { fault = injection.fault, aim } = injection.own?.get(holder.nodeId) ?? {};
         await injectOn(port, { holder, aim, lease: { faultId, fault, ttlMs } });
-        return { state: 'succeeded', detail: `on ${holder.name} it ends by itself in ${formatDuration(ttlMs)}` };
+        return { state: 'succeeded', detail: `expires on ${holder.name} in ${formatDuration(ttlMs)}` };
       }),
     ),
   );
@@ -109,7 +109,7 @@ function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: Agen
     host: cause.host,
     command: cause.command,
     message: `${name} runs an earlier release of Synod, which does not support faults of the kind "${fault.kind}".`,
-    nextStep: 'Apply the plan of the cluster, which upgrades its hosts to this release, then inject the fault again.',
+    nextStep: "Apply the cluster's plan, which upgrades its hosts to this release, then inject the fault again.",
   } as const;
   return new FailureError(facts, { cause });
 }

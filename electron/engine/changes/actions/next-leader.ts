@@ -10,20 +10,20 @@ export async function followLeader(
   port: NodePort,
   run: OperationRun,
   began: Began,
-  { withinMs = limitMs.election, otherwise = ' No other node leads: writes have stopped.' } = {},
+  { withinMs = limitMs.election, otherwise = ' No other node has become the leader: writes have stopped.' } = {},
 ): Promise<string> {
   let sentence = otherwise;
-  await run.step(whole('Follow the leader'), async () => {
+  await run.step(whole('Wait for a new leader'), async () => {
     const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
-    if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left for another leader' };
+    if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left to elect another leader' };
     const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, limitMs.election), signal: run.signal };
     const status = await follow(port, wait, (now) =>
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );
-    if (status === null) return { state: 'unknown', detail: 'no other node leads' };
+    if (status === null) return { state: 'unknown', detail: 'no other node has become the leader' };
     const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
-    sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} leads.`;
+    sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} is the leader.`;
     return { state: 'succeeded', detail: sentence.trim() };
   });
   return sentence;

@@ -13,7 +13,7 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
     verb: 'kill',
     consequence(status, { name, service, fresh }, usual) {
       const dead = fresh && service?.state !== 'unknown' && service?.pid == null;
-      const back = `The supervisor of ${name} restarts it automatically. It is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`;
+      const back = `The supervisor of ${name} restarts it automatically. The node will be back in about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`;
       const refusals = [...usual.refusals, ...(dead ? [`${name} has no process to kill.`] : [])];
       return { ...usual, refusals, warnings: [...usual.warnings, back], quorumBackMs: backMs(status) };
     },
@@ -25,7 +25,7 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
       await run.step(onHost(began, 'Kill'), async () => {
         markEnd(nodes, began);
         const answer = await orUnknown(() => nodes.agents.call(hostId, 'kill', { nodeId: began.nodeId }));
-        if (answer === 'unknown') return { state: 'unknown', detail: 'no answer; checking what is running now' };
+        if (answer === 'unknown') return { state: 'unknown', detail: 'no response; checking what is running now' };
         killedPid = answer.killedPid;
         return { state: 'succeeded', detail: `process ${answer.killedPid} killed` };
       });

@@ -137,7 +137,7 @@ function notAsWanted(began: Began, found: ServiceState | null, wanted: ServiceSt
     ...asNextStep(
       found
         ? seeLog({ cluster: began.cluster, node: began.member.name }, ', then run it again')
-        : 'Wait until the host answers, check what runs there, then run it again.',
+        : 'Wait until the host responds, check what is running there, then run it again.',
     ),
   });
 }

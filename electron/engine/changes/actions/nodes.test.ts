@@ -143,7 +143,7 @@ describe('node operations', () => {
     expect(await killing).toMatchObject({
       state: 'succeeded',
       outcome:
-        'node-1 was killed and restarted; it caught up with the others after 2.0 s. node-2 leads under ballot 8.2, after 280 ms without a leader.',
+        'node-1 was killed and restarted; it caught up with the others after 2.0 s. node-2 is the leader with ballot 8.2, after 280 ms without a leader.',
     });
   });
 
@@ -159,8 +159,11 @@ describe('node operations', () => {
     becomes({ voters: 3, change: { 1: started, 2: stopped, 3: stopped } });
     expect(await starting).toMatchObject({
       state: 'succeeded',
-      outcome: 'node-1 runs; it waits for a quorum: 1 of 3 nodes are running.',
-      steps: [{ state: 'succeeded' }, { state: 'skipped', detail: 'waits for a quorum: 1 of 3 nodes are running' }],
+      outcome: 'node-1 is running; it is waiting for a quorum: 1 of 3 nodes are running.',
+      steps: [
+        { state: 'succeeded' },
+        { state: 'skipped', detail: 'is waiting for a quorum: 1 of 3 nodes are running' },
+      ],
     });
   });
 
@@ -176,7 +179,9 @@ describe('node operations', () => {
     becomes({ voters: 5, leader: 4 });
     const { state, outcome, steps } = await starting;
     expect([state, calls]).toEqual(['succeeded', ['start', 'start', 'start']]);
-    expect(outcome).toMatch(/^node-1 runs; it caught up .* node-2 runs; it caught up .* node-3 runs; it caught up /);
+    expect(outcome).toMatch(
+      /^node-1 is running; it caught up .* node-2 is running; it caught up .* node-3 is running; it caught up /,
+    );
     expect(steps.map((step) => step.state)).toEqual(Array.from({ length: 6 }, () => 'succeeded'));
   });
 
@@ -204,7 +209,9 @@ describe('node operations', () => {
     await asked();
     expect(operations.recent(0)).toHaveLength(1);
     for (let second = 4; second <= 6; second++) becomes(unheard);
-    expect(await starting).toMatchObject({ outcome: 'node-1 runs; it waits for a quorum: 1 of 3 nodes are running.' });
+    expect(await starting).toMatchObject({
+      outcome: 'node-1 is running; it is waiting for a quorum: 1 of 3 nodes are running.',
+    });
   });
 
   it.each(['nodeStart', 'nodeStop', 'nodeRestart'] as const)('after a %s nothing older counts', async (kind) => {
@@ -232,8 +239,10 @@ describe('node operations', () => {
     expect(await failover(1)).toMatchObject({
       state: 'failed',
       failure: {
-        message: expect.stringContaining('writes need 2. node-1 waits for a quorum. node-2 and node-3 are stopped.'),
-        nextStep: 'Bring nodes back until 2 are working; they then elect a leader by themselves.',
+        message: expect.stringContaining(
+          'writes need 2. node-1 is waiting for a quorum. node-2 and node-3 are stopped.',
+        ),
+        nextStep: 'Bring nodes back until 2 are working; they then elect a leader automatically.',
       },
     });
   });
@@ -242,7 +251,7 @@ describe('node operations', () => {
     example = { voters: 3, change: { 3: stopped } };
     answer = () => ({ nodeId: nodeIdOf(1), state: 'stopped', pid: null, restarts: 0, reason: null });
     expect(await service('nodeStop', 1)).toMatchObject({
-      outcome: 'node-1 is stopped. No other node leads: writes have stopped.',
+      outcome: 'node-1 is stopped. No other node has become the leader: writes have stopped.',
       steps: [{ state: 'succeeded' }, { state: 'skipped' }],
     });
   });
@@ -256,7 +265,7 @@ describe('node operations', () => {
   it.each([
     ['says it is done', () => ({ outcome: 'transferred', believedLeader: 2, reason: '' })],
     ['does not know', () => ({ outcome: 'unknown', believedLeader: 0, reason: 'late' })],
-    ['does not answer', fails('connectionLost', true)],
+    ['does not respond', fails('connectionLost', true)],
   ])('a hand-over is done when most nodes follow the target, if the leader %s', async (_, answers) => {
     answer = answers;
     const moving = failover(2);
@@ -266,7 +275,7 @@ describe('node operations', () => {
     const { state, outcome } = await moving;
     expect([state, outcome?.split(/;| within/)[0]?.replace(/\.$/, '')]).toEqual([
       'succeeded',
-      'node-1 handed leadership to node-2, ballot 8.2',
+      'node-1 transferred leadership to node-2, ballot 8.2',
     ]);
   });
 
@@ -277,7 +286,7 @@ describe('node operations', () => {
     becomes(led(3));
     expect(await moving).toMatchObject({
       state: 'failed',
-      failure: { kind: 'transferFailed', message: 'node-3 leads under ballot 8.3, not node-2.' },
+      failure: { kind: 'transferFailed', message: 'node-3 is the leader (ballot 8.3), not node-2.' },
     });
   });
 

@@ -68,7 +68,9 @@ export function leaderWarning(status: ClusterStatus, member: MemberStatus, after
   const candidates = availabilityAt(after, status.quorumSize).candidates;
   const names = status.members.filter((one) => candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];
-  return [`${member.name} leads. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} leads.`];
+  return [
+    `${member.name} is the leader. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} becomes the leader.`,
+  ];
 }
 
 export function goneFrom(connectivity: Connectivity, memberSlot: number): Connectivity {
@@ -87,7 +89,7 @@ function without(memberSlots: readonly number[], gone: number): number[] {
 export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[] {
   const host = status.hosts.get(member.hostId);
   if (host?.agentConnected) return [];
-  const refusal = `${host?.name ?? member.hostId} cannot be reached now, so nothing can be done to ${member.name} on it.`;
+  const refusal = `${host?.name ?? member.hostId} cannot be reached now, so ${member.name} cannot be controlled.`;
   if (!host?.failure) return [refusal];
   // The connection to a host does not know its clusters.
   const remedies = host.failure.remedies?.map((remedy) => ({ cluster: status.cluster.name, ...remedy }));

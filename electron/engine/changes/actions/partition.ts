@@ -76,7 +76,7 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
     proofs: [PROVE],
     proven: async (faultId) => {
       const dropped = await proveCut(port, run, { faultId, nodes, unproven });
-      const proof = unproven ? `. It is ${unproven}.` : `; ${counted(dropped, 'message')} dropped already.`;
+      const proof = unproven ? `. It is ${unproven}.` : `; ${counted(dropped, 'message')} already dropped.`;
       return `Cut ${counted(links.length, 'link')} on ${counted(holders.length, 'node')} (${nature.title})${proof}`;
     },
   });
@@ -108,12 +108,12 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
       return runsOn(
         status,
         member,
-        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then drops ${dropped}`,
+        `${member.name} sets the fault to expire in ${formatDuration(ttlMs)}, then drops ${dropped}`,
       );
     }),
     after,
     interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
-    undo: `Heal it. The nodes heal it by themselves after ${formatDuration(ttlMs)}, with or without this console.`,
+    undo: `Heal the fault. It expires automatically after ${formatDuration(ttlMs)}, with or without this console.`,
     actsIn: 'node',
     cutLinks: [...links],
   };
@@ -144,7 +144,7 @@ function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] 
   if (names.length === 0) return [];
   const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
   return [
-    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} leads.`,
+    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} becomes the leader.`,
   ];
 }
 
@@ -163,11 +163,11 @@ function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[]
   const relayed = idle.filter((slot) => connected.has(slot));
   const alone = idle.filter((slot) => !connected.has(slot));
   return [
-    ...sentence(alone, 'falls behind until it heals.', 'fall behind until it heals.'),
+    ...sentence(alone, 'falls behind until the partition heals.', 'fall behind until the partition heals.'),
     ...sentence(
       relayed,
-      'is cut off from the leader until it heals, but keeps up through other nodes.',
-      'are cut off from the leader until it heals, but keep up through other nodes.',
+      'is cut off from the leader until the partition heals, but keeps up through other nodes.',
+      'are cut off from the leader until the partition heals, but keep up through other nodes.',
     ),
   ];
 }
@@ -177,8 +177,8 @@ function droppedAt(links: readonly Link[], self: number, status: ClusterStatus):
   const out = links.filter((link) => link.from === self).map((link) => link.to);
   const into = links.filter((link) => link.to === self).map((link) => link.from);
   const parts = [
-    ...(out.length > 0 ? [`what it sends to ${names(out)}`] : []),
-    ...(into.length > 0 ? [`what it receives from ${names(into)}`] : []),
+    ...(out.length > 0 ? [`messages to ${names(out)}`] : []),
+    ...(into.length > 0 ? [`messages from ${names(into)}`] : []),
   ];
   return parts.join(' and ');
 }

@@ -36,7 +36,9 @@ describe('pausing a node', () => {
       expectedUnavailabilityMs: 350,
       words: { title: 'Pause node-1 for 10 s', run: 'Pause node-1', tone: 'fault' },
     });
-    expect(told.warnings[0]).toBe('node-1 leads. Writes stop for about 350 ms, until node-2 or node-3 leads.');
+    expect(told.warnings[0]).toBe(
+      'node-1 is the leader. Writes stop for about 350 ms, until node-2 or node-3 becomes the leader.',
+    );
   });
 
   it('brings back a quorum that it takes when it ends', () => {
@@ -52,10 +54,10 @@ describe('pausing a node', () => {
 
   it.each<[string, ReturnType<typeof observed>, Action, RegExp]>([
     [
-      'a node that does not answer',
+      'a node that does not respond',
       observed({ voters: 3, change: { 2: { sample: false } } }),
       pause(2),
-      /does not answer/,
+      /does not respond/,
     ],
     ['longer than the watchdog of systemd waits', observed({ voters: 3 }, 'system'), pause(2, 16_000), /15 s at most/],
   ])('is refused for %s', (_, at, action, reason) => {
@@ -69,9 +71,9 @@ describe('pausing a node', () => {
 
   it('is told as what it is, and healed with the node counted as back', () => {
     expect(healthOf(clusterStatusOf(paused())).detail).toBe(
-      '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is paused until 22:13:25 UTC.',
+      '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 22:13:25 UTC.',
     );
-    expect(consequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is paused already; nothing to do.']);
+    expect(consequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is already paused; nothing to do.']);
     expect(consequenceOf(paused(), { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
   });
 });

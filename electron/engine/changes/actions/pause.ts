@@ -29,7 +29,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   },
   already: ({ members }, { nodeId }) => {
     const member = members.find((one) => one.nodeId === nodeId);
-    return member?.pausedBy ? `${member.name} is paused` : null;
+    return member?.pausedBy ? `${member.name} is already paused` : null;
   },
   consequence: (status, { nodeId, ttlMs }) =>
     connectivity.onNode(status, nodeId, (member) => {
@@ -39,19 +39,19 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         refusals: refusals(status, member, ttlMs),
         warnings: [
           ...connectivity.leaderWarning(status, member, after),
-          `Connections to ${name} stay open, but it answers nothing for ${formatDuration(ttlMs)}.`,
+          `Connections to ${name} stay open, but it does not respond for ${formatDuration(ttlMs)}.`,
         ],
         runs: [
           connectivity.runsOn(
             status,
             member,
-            `arm the end in ${formatDuration(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
+            `set the fault to expire in ${formatDuration(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
           ),
         ],
         after,
         interruptionMs: connectivity.interruptionMs(status, member),
         quorumBackMs: ttlMs + connectivity.electionMs(status),
-        undo: `Heal it. Its host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
+        undo: `Heal the fault. The host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
       };
     }),
   touches: ({ nodeId }) => ({ needs: [nodePart(nodeId)] }),
@@ -67,11 +67,11 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       ttlMs,
       holders: [member],
       step: 'Set the deadline and stop the process',
-      proofs: led ? [whole('Follow the leader')] : [],
+      proofs: led ? [whole('Wait for a new leader')] : [],
       proven: async () => {
         // The pause begins only now, because starting the process that ends it took some time.
         markEnd(nodes, began);
-        const otherwise = ' No other node leads: writes wait until it resumes.';
+        const otherwise = ' No other node has become the leader: writes wait until the node resumes.';
         const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
         return `${member.name} is paused and resumes after ${formatDuration(ttlMs)}.${leader}`;
       },
@@ -89,7 +89,7 @@ function refusals(status: ClusterStatus, member: MemberStatus, ttlMs: number): A
   const longestMs = LONGEST_PAUSE_MS[cluster.place];
   if (ttlMs > longestMs)
     return [
-      `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that stands still for longer.`,
+      `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that is unresponsive for longer.`,
     ];
   return connectivity.unaskable(status, member);
 }

@@ -16,7 +16,7 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
     verb: 'restart',
     consequence(status, member, usual) {
       if (isMendedByRestart(status, member)) return mended(member, usual);
-      const back = `${member.name} is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`;
+      const back = `${member.name} will be back in about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`;
       return { ...usual, warnings: [...usual.warnings, back], quorumBackMs: backMs(status) };
     },
     says: ({ name }) => `stop ${name}, then start it again`,

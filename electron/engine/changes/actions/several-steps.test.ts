@@ -139,7 +139,7 @@ it('an interrupted action is forgotten and begins anew after an hour', async () 
 it('no step runs if there is nothing to do', async () => {
   const { act, happened } = setUp([]);
   const { outcome } = await act({ kind: 'nodeStart', clusterId, nodeId: nodeIdOf(2) });
-  expect([outcome, happened]).toEqual(['node-2 runs already; nothing to do.', []]);
+  expect([outcome, happened]).toEqual(['node-2 is already running; nothing to do.', []]);
 });
 
 it('no step runs beside an unfinished destruction, except to heal', async () => {

@@ -44,7 +44,7 @@ export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
   },
   already: (status, { nodeIds }) => {
     const each = nodeIds.map((nodeId) => runsAlready(status, nodeId));
-    return each.includes(null) ? null : each.join(' already; nothing to do. ');
+    return each.includes(null) ? null : each.join('; nothing to do. ');
   },
   consequence: (status, { nodeIds }) => consequence(status, nodeIds),
   touches: ({ nodeIds }) => ({ changes: nodeIds.map(nodePart) }),
@@ -55,7 +55,7 @@ export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
 function runsAlready({ members }: ClusterStatus, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
-  return member.pausedBy === null ? `${member.name} runs` : null;
+  return member.pausedBy === null ? `${member.name} is already running` : null;
 }
 
 function consequence(status: ClusterStatus, nodeIds: readonly string[]): Draft {
@@ -101,7 +101,7 @@ async function startSeveral(
   const isUp = (status: ClusterStatus) => started.every(({ nodeId }) => memberOf(status, nodeId).alive);
   if (nodes.length > 1) await awaitReports(port, { clusterId, signal: run.signal }, isUp);
   const outcomes = await Promise.all(
-    started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),
+    started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'is running' })),
   );
   for (const start of starts) if (start.status === 'rejected') throw start.reason;
   return joinOutcomes(outcomes);

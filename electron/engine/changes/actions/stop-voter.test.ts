@@ -40,10 +40,10 @@ it('stops within the turn and without a wait, if nothing has changed', async () 
 
 it('says which node no longer serves, and whether writes would stop', async () => {
   expect(await stop(new ScriptedCluster(withoutThird(3)), preview(whole).consent)).toMatch(
-    /^consentOutdated: .* node-3 no longer serves. Writes would stop.* node-2 was not stopped/,
+    /^consentOutdated: .* node-3 no longer serves clients. Writes would stop.* node-2 was not stopped/,
   );
   expect(await stop(new ScriptedCluster(withoutThird(5)), preview({ voters: 5 }).consent)).toMatch(
-    /^consentOutdated: .* node-3 no longer serves. node-2 was not stopped/,
+    /^consentOutdated: .* node-3 no longer serves clients. node-2 was not stopped/,
   );
 });
 
@@ -73,8 +73,8 @@ it('does not take an accepted outage to other members or another generation', as
 
 it('believes the nodes, which know of a death first', async () => {
   const cluster = new ScriptedCluster(whole);
-  cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not answer.', isIdle: false });
-  expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not answer/);
+  cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not respond.', isIdle: false });
+  expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not respond/);
 });
 
 it('decides on new samples where nodes of an earlier release have no turn', async () => {
@@ -109,7 +109,7 @@ it('gives up if every turn is half over when it hears of it', async () => {
     cluster.nowUnixMs += STOP_TURN_MS;
     return granted;
   };
-  expect(await stop(cluster, preview(whole).consent)).toMatch(/answers take too long/);
+  expect(await stop(cluster, preview(whole).consent)).toMatch(/responses are too slow/);
 });
 
 it('depends on a host in maintenance only if the preview warned of it', async () => {

@@ -56,12 +56,12 @@ export async function adopt(parts: ApplyContext, request: AdoptionRequest & { di
     throw new FailureError({
       kind: 'busy',
       message: `"${running.title}" is still running here.`,
-      nextStep: 'Wait until that has ended.',
+      nextStep: 'Wait until that operation has finished.',
     });
   if (view.digest !== request.digest)
     throw new FailureError({
       kind: 'recordChanged',
-      message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was taken over.`,
+      message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was adopted.`,
       nextStep: 'Search again, and confirm the current record.',
     });
   const { clusterId } = view;
@@ -215,8 +215,8 @@ function refuseTakenName(store: FleetStore, { cluster }: ClusterRecord): void {
   if (!other) return;
   throw new FailureError({
     kind: 'nameTaken',
-    message: `This console has another cluster named ${cluster.name} (${other.clusterId}); the one on these hosts is ${cluster.clusterId}.`,
-    nextStep: 'Take the cluster over in a console with another state folder.',
+    message: `This console has another cluster named ${cluster.name} (${other.clusterId}); the cluster on these hosts is ${cluster.clusterId}.`,
+    nextStep: 'Adopt the cluster in a console with a different state directory.',
   });
 }
 

@@ -26,14 +26,15 @@ export function clusterIdIn(found: readonly FoundOnHost[], wanted: string | null
       kind: 'noRecord',
       message:
         named.size === 0
-          ? 'The hosts that were asked have no record of a cluster.'
-          : `The hosts that were asked have no record of ${wanted}; they have: ${say(named)}.`,
-      nextStep: 'Name hosts that carry its nodes. A cluster from an older version gets a record with its next apply.',
+          ? 'The queried hosts have no record of a cluster.'
+          : `The queried hosts have no record of ${wanted}; they have: ${say(named)}.`,
+      nextStep:
+        "Specify hosts that run the cluster's nodes. A cluster from an older version gets a record with its next apply.",
     });
   throw new FailureError({
     kind: 'whichCluster',
-    message: `The hosts that were asked carry several clusters: ${say(new Map(matching))}.`,
-    nextStep: 'Give the name or id of the cluster.',
+    message: `The queried hosts have several clusters: ${say(new Map(matching))}.`,
+    nextStep: 'Specify the name or ID of the cluster.',
   });
 }
 
@@ -78,7 +79,7 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     const shown = [...new Set(all.map(fingerprintOf))].join(', ') || 'none';
     throw new FailureError({
       kind: 'wrongAuthority',
-      message: `No host shows the CA ${fingerprint}; what is shown: ${shown}. Nothing was taken over.`,
+      message: `No host presents the CA ${fingerprint}; the hosts present: ${shown}. Nothing was adopted.`,
       nextStep: 'Compare the fingerprint with the console that has the cluster, and ask whether these are its hosts.',
     });
   }
@@ -90,11 +91,11 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     message:
       byHost.length === 0
         ? `None of the hosts has a node of ${clusterId} with the certificate of its CA.`
-        : `The hosts show different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was taken over.`,
+        : `The hosts present different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was adopted.`,
     nextStep:
       byHost.length === 0
-        ? 'Select hosts that carry nodes of the cluster.'
-        : 'Give the fingerprint of its CA. The other console shows it when it exports keys.',
+        ? 'Select hosts that run nodes of the cluster.'
+        : "Specify the fingerprint of the cluster's CA. The other console shows it when it exports keys.",
   });
 }
 
@@ -158,16 +159,16 @@ export function newestRecord(
   if (best === undefined)
     throw new FailureError({
       kind: 'recordNotOurs',
-      message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was taken over.`,
-      ...orElse(way, 'find out who changed it, and ask other hosts of the cluster.'),
+      message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was adopted.`,
+      ...orElse(way, 'find out who changed the record, and query other hosts of the cluster.'),
     });
   const { sequence } = best.signed.record;
   const others = valid
     .filter(({ signed }) => signed.digest !== best.signed.digest)
     .map(({ host, signed: { record } }) =>
       record.sequence === sequence
-        ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote at once.`
-        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'of an earlier generation'} (number ${record.sequence}, the newest is ${sequence}).`,
+        ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote it at the same time.`
+        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'from an earlier generation'} (number ${record.sequence}, the newest is ${sequence}).`,
     );
   const rivals = valid.flatMap(({ signed: { digest, record } }) =>
     record.sequence === sequence && digest !== best.signed.digest ? digest : [],
@@ -181,7 +182,7 @@ export function differencesIn(record: ClusterRecord, found: readonly FoundOnHost
   const differences: string[] = [];
   if (record.lastOperation.result === 'inProgress')
     differences.push(
-      `"${record.lastOperation.title}" by ${record.lastOperation.who} has begun, and its end is not recorded.`,
+      `"${record.lastOperation.title}" by ${record.lastOperation.who} was started, but is not recorded as finished.`,
     );
   for (const { host, records, nodes } of found) {
     const ours = nodes.filter(({ config }) => config?.clusterId === cluster.clusterId);
@@ -189,7 +190,7 @@ export function differencesIn(record: ClusterRecord, found: readonly FoundOnHost
     for (const node of ours) {
       const member = members.find(({ nodeId }) => nodeId === node.nodeId);
       if (member === undefined)
-        differences.push(`${host.name} carries ${node.nodeId}, which the record does not name.`);
+        differences.push(`${host.name} has the node ${node.nodeId}, which is not in the record.`);
       else differences.push(...differencesOf(record, member, { host: host.name, node }));
     }
   }
@@ -207,14 +208,14 @@ function differencesOf(
   const pairs: [string, Shown, Shown][] = [
     ['its address', member.address, own?.address],
     ['its client address', member.clientAddress ?? 'the same', own && (own.clientAddress ?? 'the same')],
-    ['where it listens for peers', member.listenPeer ?? 'the default', config && (config.listenPeer ?? 'the default')],
+    ['its peer listen address', member.listenPeer ?? 'the default', config && (config.listenPeer ?? 'the default')],
     [
-      'where it listens for clients',
+      'its client listen address',
       member.listenClient ?? 'the default',
       config && (config.listenClient ?? 'the default'),
     ],
-    ['its port for peers', member.peerPort, own?.peerPort],
-    ['its port for clients', member.clientPort, own?.clientPort],
+    ['its peer port', member.peerPort, own?.peerPort],
+    ['its client port', member.clientPort, own?.clientPort],
     ['its heartbeat', cluster.heartbeatMs, config?.heartbeatMs],
     ['its election timeout', cluster.electionTimeoutMs, config?.electionTimeoutMs],
     ...Object.values(settingTexts).map(({ label, show }): [string, Shown, Shown] => [
@@ -228,5 +229,7 @@ function differencesOf(
   ];
   return pairs
     .filter(([, says, is]) => says !== is)
-    .map(([what, says, is]) => `${member.name} on ${host}: ${what} is ${is ?? 'unreadable'}, the record says ${says}.`);
+    .map(
+      ([what, says, is]) => `${member.name} on ${host}: ${what} is ${is ?? 'unreadable'}, but the record says ${says}.`,
+    );
 }

@@ -71,14 +71,14 @@ export async function sealAuthority(portable: PortableAuthority, passphrase: str
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`. */
 export async function openAuthority(text: string, passphrase: string): Promise<PortableAuthority> {
   const sealed = jsonAs(sealedSchema, text);
-  if (sealed === null) throw badFile('it is no export of a cluster’s keys, or one of a later version');
+  if (sealed === null) throw badFile('it is not a key export, or it was exported by a later version');
   const { tag, sealedKey, ...open } = sealed;
   const key = await keyFrom(passphrase, Buffer.from(open.kdf.salt, 'base64'));
   const secret = unseal({ tag, sealedKey, open }, key);
   const [own = secret, ofIssuer] = secret.match(/-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n/g) ?? [];
   const pair = { certificate: open.certificate, key: own };
   if (!new X509Certificate(pair.certificate).checkPrivateKey(createPrivateKey(pair.key)))
-    throw badFile('its key is not that of its certificate');
+    throw badFile('its key does not match its certificate');
   return {
     clusterId: open.clusterId,
     name: open.name,
@@ -100,7 +100,7 @@ function unseal(
     throw new FailureError(
       {
         kind: 'wrongPassphrase',
-        message: 'The passphrase does not open this file, or the file was changed.',
+        message: 'The passphrase does not decrypt this file, or the file was changed.',
         nextStep: 'Try again with the passphrase that was chosen at export.',
       },
       { cause },

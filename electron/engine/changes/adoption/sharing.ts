@@ -10,7 +10,7 @@ import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
 export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   return parts.audit.act(
-    { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' },
+    { kind: 'clusterAdopt', title: 'Adopt a cluster from its hosts' },
     () => adopt(parts, request),
     ({ name, sequence, authority }) => `${name}, record ${sequence}, CA ${authority}`,
   );
@@ -19,7 +19,7 @@ export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { d
 export function exportKeys(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
   const { name: cluster } = parts.store.cluster(request.clusterId);
   return parts.audit.act(
-    { kind: 'keysExport', title: `Export the key of ${cluster}'s CA`, cluster },
+    { kind: 'keysExport', title: `Export the CA key of ${cluster}`, cluster },
     () => sealKeys(parts, request),
     ({ authority }) => `CA ${authority}`,
   );
@@ -27,7 +27,7 @@ export function exportKeys(parts: ClusterContext, request: { clusterId: string; 
 
 export function importKeys(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
   return parts.audit.act(
-    { kind: 'keysImport', title: "Import the key of a cluster's CA" },
+    { kind: 'keysImport', title: "Import a cluster's CA key" },
     () => keepSealedKeys(parts, request),
     ({ name, authority }) => `${name}, CA ${authority}`,
   );
@@ -71,8 +71,8 @@ async function keepSealedKeys(
   if (before.length > 0 && !before.includes(authority))
     throw new FailureError({
       kind: 'otherAuthority',
-      message: `This file has the CA ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
-      nextStep: `Find out which one is right. If the CA was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
+      message: `This file has the CA ${authority} of ${name}, but this console has ${before.join(', ')} as the CA of ${clusterId}. Nothing was changed.`,
+      nextStep: `Find out which CA is correct. If the CA was replaced, first adopt the cluster from its hosts with the fingerprint ${authority}.`,
       remedies: [{ kind: 'adoptCluster', authority }],
     });
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });

@@ -28,7 +28,7 @@ export function alertHandlers(parts: ProvisioningParts) {
         throw new FailureError({
           kind: 'notFound',
           message: `${cluster} has no receivers.`,
-          nextStep: 'Add one first.',
+          nextStep: 'Add a receiver first.',
         });
       const test = async () => {
         const { members } = nodes.status(clusterId);
@@ -37,7 +37,7 @@ export function alertHandlers(parts: ProvisioningParts) {
         ).flat();
       };
       const say = (results: AlertTested[]) =>
-        `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were taken`;
+        `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were accepted`;
       return {
         results: await audit.act({ kind: 'alertsTest', title: `Test the alerts of ${cluster}`, cluster }, test, say),
       };

@@ -10,8 +10,12 @@ const context = { cluster: 'orders', nowUnixMs: 5, members: [{ nodeId: 'n-1', ho
 
 it.for([
   [null, [ofHost], 'There was no such silence. Still silenced: db1.'],
-  ['h-1', [ofAll, ofHost], 'The silence for alerts of orders about db1 has ended. Still silenced: the whole cluster.'],
-  [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders has ended.'],
+  [
+    'h-1',
+    [ofAll, ofHost],
+    'The silence for alerts of orders about db1 was removed. Still silenced: the whole cluster.',
+  ],
+  [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders was removed.'],
 ] as const)('says what the end of a silence leaves (%#)', ([hostId, silences, says]) => {
   expect(wordsFor({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
 });

@@ -119,18 +119,18 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
       const { kind, name = kind } = change.receiver;
       const does =
         kind === 'heartbeat'
-          ? `call ${name} once a minute while clients are served`
+          ? `send a heartbeat to ${name} once per minute while clients are served`
           : `send alerts to ${name}${sayFormat(change.receiver)}`;
       return { title: `Add the receiver ${name} to ${cluster}`, outcome: `The nodes of ${cluster} ${does}.` };
     }
     case 'remove':
-      return { title: `Remove the receiver ${change.name} from ${cluster}`, outcome: `${change.name} is removed.` };
+      return { title: `Remove the receiver ${change.name} from ${cluster}`, outcome: `${change.name} was removed.` };
     case 'silence': {
       const which = `alerts of ${cluster}${change.hostId === null ? '' : ` about ${hostName(change.hostId)}`}`;
       if (change.forMs === null)
         return { title: `End the silence for ${which}`, outcome: sayEnd(which, change.hostId, context) };
       const time = formatDuration(change.forMs);
-      return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are held back for ${time}.` };
+      return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are silenced for ${time}.` };
     }
     case 'proxy': {
       const way = change.proxy ? `through ${describeProxy(proxySettingsOf(change.proxy))}` : 'directly';
@@ -140,14 +140,14 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
       };
     }
     case 'configure':
-      return { title: `Change the settings for alerts of ${cluster}`, outcome: 'The settings for alerts are changed.' };
+      return { title: `Change the alert settings of ${cluster}`, outcome: 'The alert settings were changed.' };
   }
 }
 
 function sayFormat(receiver: NewReceiver): string {
   if (receiver.kind !== 'webhook') return '';
   const { format = formatByAddress(new URL(receiver.url)) } = receiver;
-  return format === 'alertmanager' ? '' : `, in the format of ${formatLabels[format]}`;
+  return format === 'alertmanager' ? '' : `, in ${formatLabels[format]} format`;
 }
 
 /** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
@@ -164,7 +164,7 @@ function sayEnd(
   const left = silenced
     .filter((one) => one !== hostId)
     .map((one) => (one === null ? 'the whole cluster' : hostName(one)));
-  const ended = silenced.includes(hostId) ? `The silence for ${which} has ended.` : 'There was no such silence.';
+  const ended = silenced.includes(hostId) ? `The silence for ${which} was removed.` : 'There was no such silence.';
   return left.length === 0 ? ended : `${ended} Still silenced: ${listed(left)}.`;
 }
 
@@ -174,11 +174,11 @@ export function receiverNamed(receivers: readonly Receiver[], name: string, clus
   if (found !== undefined) return found;
   throw new FailureError({
     kind: 'notFound',
-    message: `${cluster} has no receiver of that name.`,
+    message: `${cluster} has no receiver with that name.`,
     nextStep:
       receivers.length === 0
-        ? 'It has none at all.'
-        : `Name ${listed(
+        ? 'The cluster has no receivers.'
+        : `Specify ${listed(
             receivers.map((one) => one.name),
             'or',
           )}.`,
@@ -213,8 +213,8 @@ function authoritiesIn(text: string): string {
   if (found?.length) return found.join('');
   throw new FailureError({
     kind: 'badInput',
-    message: "The receiver's CA is no certificate in PEM form.",
-    nextStep: 'Give a file that begins with "-----BEGIN CERTIFICATE-----".',
+    message: "The receiver's CA is not a certificate in PEM format.",
+    nextStep: 'Specify a file that begins with "-----BEGIN CERTIFICATE-----".',
   });
 }
 
@@ -223,13 +223,13 @@ function refuseAnother(receivers: readonly Receiver[], { name }: Receiver, clust
     throw new FailureError({
       kind: 'nameTaken',
       message: `${cluster} already has a receiver named ${name}.`,
-      nextStep: 'Give this one another name, or remove that one first.',
+      nextStep: 'Choose another name, or remove the existing receiver first.',
     });
   if (receivers.length >= MOST_RECEIVERS)
     throw new FailureError({
       kind: 'badInput',
-      message: `${cluster} already has ${MOST_RECEIVERS} receivers, which is the most.`,
-      nextStep: 'Remove one first.',
+      message: `${cluster} already has ${MOST_RECEIVERS} receivers, which is the maximum.`,
+      nextStep: 'Remove a receiver first.',
     });
 }
 
@@ -238,8 +238,8 @@ function nodesOn(hostId: string, { cluster, members, hostName }: ChangeContext):
   if (nodeIds.length > 0) return nodeIds;
   throw new FailureError({
     kind: 'notFound',
-    message: `${hostName(hostId)} carries no node of ${cluster}.`,
-    nextStep: `Name ${listed(
+    message: `${hostName(hostId)} has no node of ${cluster}.`,
+    nextStep: `Specify ${listed(
       members.map((member) => hostName(member.hostId)),
       'or',
     )}.`,

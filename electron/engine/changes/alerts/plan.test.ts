@@ -37,10 +37,10 @@ it('makes all changes in their order, and removes a receiver with its secrets', 
 it('refuses a name twice, a receiver too many, and what does not exist', () => {
   const most = Array.from({ length: MOST_RECEIVERS }, (_, at) => add(`r${at}`));
   expect(after(most).receivers).toHaveLength(MOST_RECEIVERS);
-  expect(() => after([...most, add('a')])).toThrow('which is the most');
+  expect(() => after([...most, add('a')])).toThrow('which is the maximum');
   expect(() => after([add('a'), add('a')])).toThrow('a receiver named a');
-  expect(() => after([add('a'), { kind: 'remove', name: 'b' }])).toThrow('no receiver of that name');
-  expect(() => after([{ kind: 'silence', hostId: 'h-other', forMs: 1 }])).toThrow('carries no node');
+  expect(() => after([add('a'), { kind: 'remove', name: 'b' }])).toThrow('no receiver with that name');
+  expect(() => after([{ kind: 'silence', hostId: 'h-other', forMs: 1 }])).toThrow('has no node');
 });
 
 it('keeps the silences of cluster and host apart, and drops those that are over', () => {
@@ -51,7 +51,7 @@ it('keeps the silences of cluster and host apart, and drops those that are over'
   expect(both.silences).toEqual([{ nodeId, untilUnixMs: 110 }, { untilUnixMs: 120 }]);
   expect(after([{ kind: 'silence', hostId, forMs: null }], both)).toMatchObject({
     title: 'End the silence for alerts of orders about db1',
-    outcome: expect.stringContaining('has ended. Still silenced'),
+    outcome: expect.stringContaining('was removed. Still silenced'),
     silences: [{ untilUnixMs: 120 }],
   });
   expect(after([add('a')], both, 110).silences).toEqual([{ untilUnixMs: 120 }]);

@@ -26,6 +26,6 @@ export function withProxy(present: WantedDuties, given: NewProxy | null): Wanted
   throw new FailureError({
     kind: 'badInput',
     message: `The cluster does not have the password of ${proxy.user} at ${proxy.url}.`,
-    nextStep: 'Give the password too.',
+    nextStep: 'Specify the password as well.',
   });
 }

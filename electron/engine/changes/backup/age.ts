@@ -18,7 +18,7 @@ export async function encrypterFor(recipients: readonly string[]): Promise<Encry
     } catch {
       throw new FailureError({
         kind: 'badInput',
-        message: `${recipient} is not a public key of age.`,
+        message: `${recipient} is not an age public key.`,
         nextStep: 'Copy it again. `age-keygen -y FILE` prints it.',
       });
     }
@@ -66,7 +66,8 @@ export function needsIdentity(name: string): FailureError {
   return new FailureError({
     kind: 'identityNeeded',
     message: `${name} is encrypted with age.`,
-    nextStep: 'Give the secret key that it was encrypted to, or decrypt it with `age -d` first. Nothing was changed.',
+    nextStep:
+      'Specify the secret key that it was encrypted to, or decrypt it with `age -d` first. Nothing was changed.',
   });
 }
 
@@ -84,12 +85,12 @@ export async function decrypt(
   try {
     const plain = await open().catch(() => {
       // The library's message may quote the key.
-      const message = `The given secret key does not open ${name}, or the beginning of that file is damaged.`;
+      const message = `The specified secret key does not decrypt ${name}, or the beginning of that file is damaged.`;
       throw new FailureError({ ...needsIdentity(name).failure, message });
     });
     await into(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
       if (cause instanceof FailureError) throw cause;
-      throw bad(name, `it is cut off or damaged, and cannot be decrypted: ${cause.message}`, cause);
+      throw bad(name, `it is truncated or damaged, and cannot be decrypted: ${cause.message}`, cause);
     });
   } finally {
     input.destroy();

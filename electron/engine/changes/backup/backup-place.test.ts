@@ -35,7 +35,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   it.each([
     ['a pipe or socket', () => void createServer().listen(path).unref()],
     ['a symbolic link', () => symlinkSync(join(folder, 'elsewhere'), path)],
-    ['a folder', () => mkdirSync(path)],
+    ['a directory', () => mkdirSync(path)],
   ])('is never that of %s', async (what, make) => {
     make();
     const before = lstatSync(path).ino;

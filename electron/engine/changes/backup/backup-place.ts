@@ -40,7 +40,7 @@ function taken(path: string, there: Stats): FailureError {
 }
 
 function kindOf(there: Stats): string {
-  if (there.isDirectory()) return 'a folder';
+  if (there.isDirectory()) return 'a directory';
   if (there.isSymbolicLink()) return 'a symbolic link';
   return there.isFIFO() || there.isSocket() ? 'a pipe or socket' : 'a device';
 }
@@ -78,7 +78,7 @@ function notWritten(path: string, cause: Error): FailureError {
     {
       kind: 'fileNotWritten',
       message: `${path} cannot be written: ${isDiskFull(cause) ? 'its disk on this computer is full (ENOSPC)' : cause.message}.`,
-      nextStep: 'Check that the folder exists, is writable and has free space, then run this again.',
+      nextStep: 'Check that the directory exists, is writable and has free space, then run this again.',
     },
     { cause },
   );

@@ -77,8 +77,10 @@ export async function beginBackup(parts: BackupParts, order: BackupOrder): Promi
         const size = formatBytes(made.snapshotBytes);
         const left = sayLeftovers(await leftoversIn(dirname(path)));
         const doubt =
-          asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;
-        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
+          asKnownBy === null
+            ? ''
+            : ` It contains only the data known to ${made.nodeName}: later changes may be missing.`;
+        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) was saved to ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
         return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
       });
       return outcome;
@@ -123,7 +125,7 @@ function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): s
     parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
     return '';
   } catch (error) {
-    return ` It is missing in the list of backups: ${failureOf(error).message}`;
+    return ` It is missing from the list of backups: ${failureOf(error).message}`;
   }
 }
 

@@ -16,7 +16,7 @@ export async function browseFolder(wanted: string | null): Promise<LocalFolder> 
       {
         kind: 'folderNotRead',
         message: `${folder} cannot be read: ${cause.message}.`,
-        nextStep: 'Choose another folder, or check the permissions of this one.',
+        nextStep: 'Check the permissions of the directory, or choose another directory.',
       },
       { cause },
     );

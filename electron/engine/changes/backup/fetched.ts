@@ -111,7 +111,7 @@ export class Fetched {
         const { kind } = failureOf(error);
         if (kind === 'fileNotWritten') throw error;
         lack ??= lackOf(error);
-        reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is cut off or damaged' : reasonOf(error)}`);
+        reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is truncated or damaged' : reasonOf(error)}`);
       }
     }
     const { failure } = bad(
@@ -130,8 +130,8 @@ export class Fetched {
     if (location === '' && cluster === null)
       throw new FailureError({
         kind: 'notFound',
-        message: `This console does not know the cluster of ${name}.`,
-        nextStep: 'List the backups in the place where they are, and give the whole location of this one.',
+        message: `This console does not know the cluster that ${name} belongs to.`,
+        nextStep: 'List the backups in their destination, and specify the full location of this backup.',
       });
     const places = location === '' || known.some(isGiven) ? known : [placeAt(parts, location, login)];
     const listings = await listEach(places, clusterId);
@@ -150,7 +150,7 @@ export class Fetched {
 
 function named(from: string): NamedBackup {
   const backup = readBackupName(basename(from));
-  if (backup === null) throw bad(basename(from), 'no scheduled backup has such a name');
+  if (backup === null) throw bad(basename(from), 'no scheduled backup has that name');
   return backup;
 }
 

@@ -53,5 +53,5 @@ export function sayLeftovers(leftovers: readonly Leftover[]): string {
     return `${path} (${formatBytes(bytes)}, last written ${new Date(writtenAtUnixMs).toISOString()})`;
   });
   const more = leftovers.length > NAMED_AT_MOST ? ` and ${leftovers.length - NAMED_AT_MOST} more` : '';
-  return ` The same folder contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;
+  return ` The same directory contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;
 }

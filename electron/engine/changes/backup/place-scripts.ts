@@ -61,7 +61,10 @@ export const listBackups: ReadingScript<
     const unread = stdout.split('\n').flatMap((line) => {
       const [name = '', unreadable] = line.split(' ');
       if (readBackupName(name) === null || notes.some((note) => note.name === name)) return [];
-      return { unread: name, reason: unreadable ? 'permission denied' : `the note ${name}${NOTE_ENDING} is damaged` };
+      return {
+        unread: name,
+        reason: unreadable ? 'permission denied' : `the metadata file ${name}${NOTE_ENDING} is damaged`,
+      };
     });
     return [...notes, ...unread];
   },
@@ -116,7 +119,7 @@ export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }
 function endedIfHanging(script: string): string {
   return [
     `timeout ${HANGS_AFTER_SECONDS} sh -c ${shellQuote(script)}; code=$?`,
-    `[ $code != ${FOLDER_HANGS} ] || echo "no answer for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
+    `[ $code != ${FOLDER_HANGS} ] || echo "no response for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
     'exit $code',
   ].join('; ');
 }
@@ -153,7 +156,8 @@ export const backupJob: ReadingScript<{ runtime: string; release: string; job: B
  */
 function enter({ path, isHomePlace }: AtPath): string[] {
   const folder = shellQuote(posix.resolve('/', path));
-  const refuse = 'echo "a link leads to $PWD, and root follows none; give that path if you mean it" >&2; exit 1';
+  const refuse =
+    'echo "a symbolic link points to $PWD, and links are not followed as root; specify that path if it is correct" >&2; exit 1';
   // Each shell has its own words for a failed `cd`, and dash gives no cause.
   const explain = `cause=$(LC_ALL=C ls -d ${folder}/. 2>&1); echo "the directory cannot be opened (\${cause##*: }); check its mount and permissions" >&2`;
   return [

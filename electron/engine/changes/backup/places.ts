@@ -217,7 +217,7 @@ function here({ resources }: LiveContext): RunJob {
     const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
     const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);
     if (code === 0) return printed;
-    throw jobErrorOf(said.trim() || `synod-node backup ended with ${code}`, code);
+    throw jobErrorOf(said.trim() || `synod-node backup exited with ${code}`, code);
   };
 }
 

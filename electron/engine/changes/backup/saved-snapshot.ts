@@ -36,12 +36,12 @@ export async function readSavedSnapshot(file: FileHandle, path: string, onSnapsh
   if (bytes % ALIGNED_BYTES !== 0)
     throw bad(
       path,
-      'it does not end with a SHA-256: it is truncated, or was copied from a data folder instead of saved with `etcdctl snapshot save`',
+      'it does not end with a SHA-256: it is truncated, or was copied from a data directory instead of saved with `etcdctl snapshot save`',
     );
   const whole = createHash('sha256');
   await eachPiece(file, { from: 0, to: bytes }, whole, () => Promise.resolve());
   if (!whole.digest().equals(await bytesAt(file, bytes, DIGEST_BYTES)))
-    throw bad(path, 'its SHA-256 is not the one that was written: it is damaged');
+    throw bad(path, 'its SHA-256 does not match: it is damaged');
   const read = (position: number, length: number) => {
     const piece = Buffer.allocUnsafe(length);
     return piece.subarray(0, readSync(file.fd, piece, 0, length, position));

@@ -66,8 +66,8 @@ export function placeAt(parts: ScheduledParts, location: string, login: S3Login 
     if (login !== undefined) return storePlace(parts, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
     throw new FailureError({
       kind: 's3LoginNeeded',
-      message: `This console has no login for ${from}.`,
-      nextStep: 'Give its access key and secret key.',
+      message: `This console has no credentials for ${from}.`,
+      nextStep: 'Specify the access key and secret key.',
     });
   }
   const [, name, path] = /^([a-z0-9-]+):(\/(?!\/).*)$/.exec(from) ?? [];
@@ -75,9 +75,9 @@ export function placeAt(parts: ScheduledParts, location: string, login: S3Login 
   if (host !== undefined && path !== undefined) return folderOnHost(parts, { kind: 'folder', host, path, place: null });
   throw new FailureError({
     kind: name === undefined ? 'badInput' : 'notFound',
-    message: name === undefined ? 'That is no place for backups.' : `There is no host ${name}.`,
+    message: name === undefined ? 'That is not a valid backup destination.' : `There is no host ${name}.`,
     nextStep:
-      'Give https://HOST[:PORT]/BUCKET[/PREFIX] for S3, HOST:/FOLDER for a host of the fleet, or a folder on this computer.',
+      'Specify https://HOST[:PORT]/BUCKET[/PREFIX] for S3, HOST:/DIRECTORY for a host in the fleet, or a directory on this computer.',
   });
 }
 
@@ -201,7 +201,7 @@ export async function listAt(parts: ScheduledParts, location: string, login?: S3
   throw new FailureError({
     kind: 'folderNotRead',
     message: `The backups in ${failed.place.location} cannot be listed: ${failed.reason}.`,
-    nextStep: 'Check the place and the login, then try again.',
+    nextStep: 'Check the destination and the credentials, then try again.',
     ...adviceFor(failed.lack),
   });
 }

@@ -3,10 +3,16 @@ import type { StoreLack } from '../../../../cluster-node/shared/contract/service
 import type { Remedy } from '../../../contract/remedies.ts';
 
 const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {
-  ca: ['giveS3Ca', "Give the CA of S3's endpoint, then try again."],
-  login: ['giveS3Login', 'Give a valid login for S3, then try again. A temporary one needs its session token.'],
-  route: ['setProxy', 'Check the address of S3. If the hosts reach it only through a proxy, set that for the cluster.'],
-  proxy: ['setProxy', "Check the cluster's proxy, its login and its exceptions, then try again."],
+  ca: ['giveS3Ca', 'Specify the CA of the S3 endpoint, then try again.'],
+  login: [
+    'giveS3Login',
+    'Specify valid S3 credentials, then try again. Temporary credentials also need a session token.',
+  ],
+  route: [
+    'setProxy',
+    'Check the S3 address. If the hosts reach it only through a proxy, set the proxy for the cluster.',
+  ],
+  proxy: ['setProxy', "Check the cluster's proxy, its credentials and its exceptions, then try again."],
 };
 
 /** Fields of a failure. `cluster`: whose settings lack it; without one, the request does. */

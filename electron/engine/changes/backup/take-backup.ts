@@ -67,13 +67,13 @@ export async function takeBackup(
   const check = advice(
     isOnlySilence
       ? `${AFTER_SILENCE} Then run this again.`
-      : 'Check that a majority of the nodes works and that this computer reaches their client ports or their hosts. Then run this again.',
+      : 'Check that a majority of the nodes are working and that this computer can reach their client ports or their hosts. Then run this again.',
     { kind: 'showStatus', cluster: request.cluster.name },
   );
   const lastResort = request.lastResort?.() ?? null;
   throw new FailureError({
     kind: 'backupFailed',
-    message: `No node of ${request.cluster.name} gave a whole snapshot: ${failures.join('; ')}. No file was written.`,
+    message: `No node of ${request.cluster.name} returned a complete snapshot: ${failures.join('; ')}. No file was written.`,
     ...(lastResort === null ? asNextStep(check) : asNextStep(check, lastResort)),
   });
 }
@@ -167,7 +167,8 @@ async function receive(
     tell({ sentBytes: received, totalBytes: aboutBytes, isAbout: true });
     isWhole = remainingBytes > 0n;
   }
-  if (slot === null || proof.length < DIGEST_BYTES) throw new Error(`the transfer was cut off after ${received} bytes`);
+  if (slot === null || proof.length < DIGEST_BYTES)
+    throw new Error(`the transfer was interrupted after ${received} bytes`);
   const digest = writer.hashSoFar().update(proof.subarray(0, -DIGEST_BYTES));
   if (!digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
     throw new Error('the received data does not match the SHA-256 at its end');

@@ -14,7 +14,7 @@ function tester(change: NonNullable<Example['change']>): string {
 it('asks only a node that has the present settings', () => {
   expect(tester({ 1: at(2), 2: at(0), 3: at(2) })).toBe('node-3');
   expect(tester({ 1: at(2), 2: at(1), 3: at(1) })).toBe('node-1');
-  expect(() => tester({ 1: at(1), 2: at(1), 3: at(1) })).toThrow('present settings');
+  expect(() => tester({ 1: at(1), 2: at(1), 3: at(1) })).toThrow('current backup settings');
 });
 
 it('names a lost quorum, but does not take unknown nodes for one', () => {

@@ -24,11 +24,11 @@ export function testerIn({ cluster, members, working, leader, quorumSize }: Clus
       message: `No working node of ${name} takes backups.`,
       ...(settings?.backupEveryMs === undefined
         ? {
-            nextStep: 'Set how often they are taken, and apply the plan.',
+            nextStep: 'Set a backup interval, and apply the plan.',
             remedies: [{ kind: 'scheduleBackups', cluster: name }],
           }
         : {
-            nextStep: 'Apply the plan if it has changes. Otherwise see why the nodes do not work.',
+            nextStep: 'Apply the plan if it has changes. Otherwise check why the nodes are not working.',
             remedies: [
               { kind: 'showPlan', cluster: name },
               { kind: 'showStatus', cluster: name },
@@ -39,8 +39,8 @@ export function testerIn({ cluster, members, working, leader, quorumSize }: Clus
   if (working.length + members.filter(({ alive }) => alive === null).length < quorumSize)
     throw new FailureError({
       kind: 'backupFailed',
-      message: `${name} has no quorum, and a backup needs one.`,
-      nextStep: 'Bring back the nodes that do not work.',
+      message: `${name} has no quorum, which a backup requires.`,
+      nextStep: 'Bring back the nodes that are not working.',
       remedies: [{ kind: 'showStatus', cluster: name }],
     });
   // A node with earlier settings might not encrypt, or not send to the store.
@@ -48,7 +48,7 @@ export function testerIn({ cluster, members, working, leader, quorumSize }: Clus
   if (member !== undefined) return member;
   throw new FailureError({
     kind: 'backupFailed',
-    message: `No working node of ${name} has the present settings for backups.`,
+    message: `No working node of ${name} has the current backup settings.`,
     nextStep: 'Apply the plan, then test again.',
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
@@ -73,7 +73,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
             kind: 'backupFailed',
             host,
             message: answer.reason,
-            nextStep: answer.nextStep ?? 'Remove the cause or correct the settings of the backups, then test again.',
+            nextStep: answer.nextStep ?? 'Fix the cause or correct the backup settings, then test again.',
             ...adviceFor(answer.lack, name),
           });
         const { note } = answer;

@@ -53,8 +53,8 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
     kind: 'refused',
     message: `The clients of ${cluster} would have to trust another root. Nothing was changed.`,
     nextStep: order.authority
-      ? 'First finish the replacement that is under way, or renew certificates that have expired. Then run this again.'
-      : 'Bring it in together with a new CA, in stages, so that clients can move.',
+      ? 'First finish the replacement that is in progress, or renew certificates that have expired. Then run this again.'
+      : 'Introduce the new root together with a new CA, in stages, so that clients have time to switch.',
     remedies: [
       order.authority
         ? { kind: round === 'renew' ? 'rotateCertificates' : 'finishAuthority', cluster }

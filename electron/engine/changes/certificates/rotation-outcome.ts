@@ -72,7 +72,7 @@ export const awaitQuorum = (progress: Progress): ClusterStep => ({
 
 export async function sayRotation(done: Done): Promise<string> {
   const { cluster, run, hasQuorum } = done;
-  const noQuorum = advice(`${cluster.name} is not seen to have a quorum.`, {
+  const noQuorum = advice(`${cluster.name} does not appear to have a quorum.`, {
     kind: 'showStatus',
     cluster: cluster.name,
   });
@@ -101,7 +101,7 @@ async function connect(
     host: host.name,
     message: `The certificates were replaced, but a client cannot connect to ${member.name} with them: ${reason}.`,
     ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }), {
-      text: "The cluster's health says what else keeps clients out.",
+      text: "Check the cluster's health for other reasons why clients cannot connect.",
       remedies: [{ kind: 'showStatus', cluster: cluster.name }],
     }),
   });
@@ -133,8 +133,9 @@ async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepRes
   const status = await followWork(parts.nodes, wait, (now) =>
     isServing(now) && heardOf(now) >= now.quorumSize ? now : null,
   );
-  if (status === null) return { state: 'skipped', detail: `none is seen; ${running} of ${hosts.all.length} nodes run` };
-  return { state: 'succeeded', detail: `${status.working.length} of ${status.voters.length} voters work` };
+  if (status === null)
+    return { state: 'skipped', detail: `no quorum observed; ${running} of ${hosts.all.length} nodes are running` };
+  return { state: 'succeeded', detail: `${status.working.length} of ${status.voters.length} voters are working` };
 }
 
 const dateOf = (certificate: string) => new Date(endOf(certificate)).toISOString().slice(0, 10);
@@ -144,7 +145,7 @@ async function sayEnding(done: Done): Promise<Advice[]> {
   const { name: cluster, clusterId } = done.cluster;
   const keys = parts.keysOf(clusterId);
   const { ca, cert, key } = keys.access();
-  const files = `${ca}, ${cert}, ${key}${renewed.size > 1 ? ", and the users' certificates beside them" : ''}`;
+  const files = `${ca}, ${cert}, ${key}${renewed.size > 1 ? ", and the users' certificates next to them" : ''}`;
   const pair = await keys.clientsAuthority();
   const authority = pair.certificate;
   const finish = { kind: 'finishAuthority', cluster } as const;
@@ -155,23 +156,23 @@ async function sayEnding(done: Done): Promise<Advice[]> {
   if (ending === 'paused' || ending === 'keptFormer')
     return [
       advice(
-        `The nodes of ${cluster} trust ${named}, beside the old one, so clients work with old and with new files. Give clients their new files now (${files}), then finish the replacement. After that, the old files are refused.`,
+        `The nodes of ${cluster} trust ${named}, in addition to the old CA, so clients can use either the old or the new files. Distribute the new files to clients now (${files}), then finish the replacement. After that, the old files are refused.`,
         finish,
       ),
       ...exportIt,
     ];
   if (ending === 'replaced' || !before.hasKey) {
     const why = before.hasKey && before.validAuthority === null ? 'Its CA was no longer valid. ' : '';
-    const old = ending === 'replaced' ? '; those of the old one are refused' : '';
-    const text = `${why}${cluster} runs on certificates of ${named}${old}. Clients need the files that are here now: ${files}.`;
+    const old = ending === 'replaced' ? '; certificates from the old CA are refused' : '';
+    const text = `${why}${cluster} now uses certificates from ${named}${old}. Clients need the current versions of these files: ${files}.`;
     return [text, ...exportIt];
   }
-  const ends = `Its CA expires on ${dateOf(authority)}, and all certificates with it. Replace it before then.`;
+  const ends = `Its CA expires on ${dateOf(authority)}, and all certificates expire with it. Replace the CA before then.`;
   return [
-    `${cluster} runs on new certificates.`,
+    `${cluster} now uses new certificates.`,
     renewed.size === 0
-      ? `The clients' files stay as they are; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
-      : `Clients with copies need these new certificates, each with the key beside it: ${[...renewed].join(', ')}.`,
+      ? `The clients' files are unchanged; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
+      : `Clients that use copies need these new certificates, each with the key file next to it: ${[...renewed].join(', ')}.`,
     ...(isDue(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
   ];
 }
@@ -179,7 +180,7 @@ async function sayEnding(done: Done): Promise<Advice[]> {
 async function sayIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
   const issuer = await parts.keysOf(cluster.clusterId).issuers.last();
   if (issuer === null) return [];
-  const kept = ' Its key is not on this console, so the nodes keep what it has signed.';
+  const kept = ' Its key is not on this console, so the nodes keep the certificates that it has signed.';
   const text = `${sayIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
   const isFine = issuer.key !== null && endOfChain(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
   return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
@@ -188,12 +189,12 @@ async function sayIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
 function sayHosts({ cluster, hosts, ending }: Done): Advice[] {
   const restarted = listed([...hosts.restarted].map(({ member }) => member.name));
   const left = sayLeftOut(hosts);
-  const again = advice('Run this again once that is mended.', {
+  const again = advice('Run this again once the problem is fixed.', {
     kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
     cluster: cluster.name,
   });
   return [
-    ...(restarted === '' ? [] : [`Restarted, because of an earlier release: ${restarted}.`]),
+    ...(restarted === '' ? [] : [`Nodes restarted because they run an earlier release: ${restarted}.`]),
     ...(left.length === 0 ? [] : [...left, again]),
   ];
 }

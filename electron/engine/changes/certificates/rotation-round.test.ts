@@ -24,7 +24,7 @@ const WORDS = {
   'cut off': 'nobodyCutOff',
   'sign the record': 'record',
   'Renew the clients': 'clients',
-  'in place of the old': 'swap',
+  'Replace the old': 'swap',
 };
 
 /** The plan in short: each phase with the steps that matter, then the ending. */

@@ -65,12 +65,12 @@ const stages: Readonly<Record<HostPhase, string>> = {
   forgetOld: 'Trust the new authority only',
 };
 
-const NEW_FILES = ["issue the clients' files of the new CA on this computer"];
+const NEW_FILES = ['issue client certificates from the new CA on this computer'];
 const lines: Readonly<Record<HostPhase, string>> = {
-  trustBoth: 'let the nodes trust the old and the new CA',
-  handOut: 'let the nodes that were left out trust the old and the new CA',
-  renew: 'give the nodes new keys and certificates',
-  forgetOld: 'let the nodes trust only the new CA',
+  trustBoth: 'make the nodes trust the old and the new CA',
+  handOut: 'make the nodes that were left out trust the old and the new CA',
+  renew: 'install new keys and certificates on the nodes',
+  forgetOld: 'make the nodes trust only the new CA',
 };
 
 /** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */
@@ -186,7 +186,7 @@ function install(course: Course, phase: HostPhase): ClusterStep[] {
 }
 
 function settle({ hosts, round }: Course): ClusterStep {
-  return onKeys('Put the new certificates in place of the old ones', async (keys, { claim }) => {
+  return onKeys('Replace the old certificates with the new certificates', async (keys, { claim }) => {
     const members = hosts.all.map(({ member }) => member);
     // Nodes that were left out get theirs from a later run or an apply.
     for (const member of members) await keys.ofNode(member, 'invalid');
@@ -207,8 +207,8 @@ function renewClients({ order, renewed }: Course, says: readonly string[]): Clus
 /** What the nodes that were reached have got from a phase, and what follows if they are too few. */
 const ifTooFew = {
   trustBoth: 'trust the new CA, so clients must keep their files',
-  renew: 'have certificates of the new CA, so both CAs stay trusted',
-  forgetOld: 'have dropped the old CA, so the others still admit its clients',
+  renew: 'have certificates from the new CA, so both CAs stay trusted',
+  forgetOld: 'have dropped the old CA, so the other nodes still admit its clients',
 } as const;
 
 /** Hosts can go away at any time. Without most of them, the next phase would split the cluster or be in name only. */
@@ -238,7 +238,7 @@ function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
   const run = (work: ClusterWork) => {
     for (const [{ member, host }, error] of workingLeftOut(work, course.hosts)) {
       const failure = failureOf(error);
-      const message = `${member.name} works with the others, but cannot get its new files, and would be cut off. ${failure.message}`;
+      const message = `${member.name} is working with the other nodes, but cannot receive its new files, and would be cut off. ${failure.message}`;
       const without = wayWithout({ cluster: work.cluster.name, node: member.name, host: host.name });
       throw new FailureError({ ...failure, message, ...asNextStep(nextStepOf(failure), without) });
     }
@@ -253,7 +253,7 @@ function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): 
       kind: hold ? 'replaceAuthority' : order.authority ? 'continueAuthority' : 'rotateCertificates',
       cluster: cluster.name,
     });
-    const done = `The replacement of certificates stopped in "${stages[phase]}".`;
+    const done = `The certificate replacement stopped at the stage "${stages[phase]}".`;
     return run.signal.aborted ? error : midway(error, done, wayOn);
   });
 }

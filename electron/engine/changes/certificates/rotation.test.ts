@@ -50,7 +50,7 @@ it.for<[string | null, Partial<RotateOrder>, Given]>([
 
 it('needs most hosts for a new authority only if there is another way', () => {
   const needsMost = (...asked: Parameters<typeof planOf>) =>
-    titlesOf(...asked).includes('Check that most hosts answer');
+    titlesOf(...asked).includes('Check that most hosts respond');
   expect([needsMost({ authority: true }), needsMost({ authority: true }, { isExpired: true })]).toEqual([true, true]);
   for (const given of [lost, { validAuthority: null }, orderedIn('renew')])
     expect(needsMost({ authority: true }, given)).toBe(false);
@@ -61,7 +61,7 @@ it("saves the nodes' certificates before it replaces a lost key, and then makes 
   const { steps } = planOf({ authority: true }, lost);
   expect(steps.filter(({ risk }) => risk !== 'none').map(({ title }) => title)).toEqual([
     "Fetch the nodes' certificates",
-    'Create a CA in place of the lost one',
+    'Create a CA to replace the lost CA',
     'Replace the certificates',
   ]);
 });

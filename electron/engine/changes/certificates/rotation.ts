@@ -96,7 +96,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       steps: isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)],
       outcome: (work) =>
         isFinished
-          ? `Nothing to finish: the nodes of ${name} trust one CA.`
+          ? `Nothing to finish: the nodes of ${name} trust only one CA.`
           : sayRotation({ ...work, ...progress, before: keys }),
     };
   },
@@ -119,20 +119,20 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
   if (isSuperseded && !order.authority)
     return new FailureError({
       kind: 'rotationUnderWay',
-      message: `The nodes of ${name} trust a newer CA than this console's, and clients may have moved to it. Nothing was changed.`,
+      message: `The nodes of ${name} trust a newer CA than this console's, and clients may have switched to it. Nothing was changed.`,
       ...asNextStep(whenSuperseded(name)),
     });
   if (!hasKey && !order.authority) return noAuthorityKey(name);
   if (!hasKey && order.confirmName !== name)
     return new FailureError({
       kind: 'notConfirmed',
-      message: `The CA key of ${name} is not on this console. A new CA takes the cluster from any console that has that key; its name was not repeated.`,
+      message: `The CA key of ${name} is not on this console. A new CA takes control of the cluster away from any console that has that key. The cluster name was not entered as confirmation.`,
       nextStep: `Type ${name} to confirm.`,
     });
   if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
     return unfinishedChange(
       advice(
-        `The CA of ${name} is being replaced. Continuing that locks out clients with the old files, so a renewal does not do it.`,
+        `The CA of ${name} is being replaced. A renewal does not continue the replacement, because that would lock out clients with the old files.`,
         { kind: 'continueAuthority', cluster: name },
         { kind: 'abandonChange', cluster: name },
       ),
@@ -141,7 +141,7 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
   if (!order.hold || (canHold && !order.finish)) return null;
   return new FailureError({
     kind: 'refused',
-    message: `There is no point to pause at: ${order.finish ? 'the replacement is to be finished' : begun?.authority ? 'the interrupted replacement is past it' : 'the CA is not replaced'}. Nothing was changed.`,
+    message: `There is no stage to pause at: ${order.finish ? 'you asked to finish the replacement' : begun?.authority ? 'the interrupted replacement is already past that stage' : 'the CA is not being replaced'}. Nothing was changed.`,
     nextStep: 'Replace the certificates without the pause.',
   });
 }
@@ -154,7 +154,7 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
   const round = roundOf(order, keys);
   const isChosen = order.authority && validAuthority !== null && (round === 'newAuthority' || round === 'renew');
   const takeIssuer: ClusterStep = {
-    title: 'Put the intermediate in place',
+    title: 'Install the intermediate CA',
     risk: 'changesHost',
     says: `let ${order.ca ?? "the cluster's own CA"} sign the certificates that clients see`,
     run: (work) => bringIssuer(work, progress.issuer ?? null),
@@ -180,7 +180,7 @@ function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, pr
       ...(hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
       ...(earlier.length === 0
         ? []
-        : [`at each of these stages, restart the nodes of an earlier release: ${listed(earlier)}`]),
+        : [`at each of these stages, restart the nodes that run an earlier release: ${listed(earlier)}`]),
     ],
     run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
   };
@@ -195,16 +195,18 @@ function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, pr
 
 /** The round cannot be planned yet, because it depends on the certificates that the steps before it fetch. */
 function afterLostKey({ finish }: Order): string[] {
-  const rest = 'give the nodes new keys and certificates';
+  const rest = 'install new keys and certificates on the nodes';
   return [
-    'bring the new CA to the nodes',
-    finish ? `${rest}, and let them trust only the new CA` : `${rest}, if theirs are of no more use`,
+    'distribute the new CA to the nodes',
+    finish
+      ? `${rest}, and make the nodes trust only the new CA`
+      : `${rest}, if their current certificates are no longer usable`,
   ];
 }
 
 /** Another console might make another authority with the other hosts. That risk is only taken if there is no other way. */
 const refuseMinority = (hosts: Recipients): ClusterStep => ({
-  title: 'Check that most hosts answer',
+  title: 'Check that most hosts respond',
   risk: 'none',
   run({ cluster }) {
     if (isMajority(reachedOf(hosts).length, hosts.all.length)) return;
@@ -237,7 +239,7 @@ const fetchNodeKeys = (hosts: Recipients): ClusterStep => ({
 });
 
 const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
-  title: 'Create a CA in place of the lost one',
+  title: 'Create a CA to replace the lost CA',
   risk: 'changesHost',
   says: 'create a CA on this computer',
   async run({ parts, cluster }) {

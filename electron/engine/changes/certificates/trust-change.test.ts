@@ -16,7 +16,7 @@ function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChang
 it('shows what it does, and needs no majority', () => {
   const plan = planOf(revocation);
   expect(previewOfPlan(plan)).toMatchObject({
-    runs: [...meaning.runs, 'The nodes get the change while they run.'],
+    runs: [...meaning.runs, 'The nodes apply the change without a restart.'],
     warnings: meaning.warnings,
     refusals: [],
   });

@@ -30,7 +30,7 @@ import type { Change, Looking } from '../runner/change.ts';
 import { awaitReports } from '../runner/follow.ts';
 import { explained } from '../runner/outcomes.ts';
 
-const BRING = 'The nodes get the change while they run.';
+const BRING = 'The nodes apply the change without a restart.';
 
 interface Facts extends NodeFacts {
   readonly meaning: TrustPlan;
@@ -56,12 +56,12 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
     const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
     const notTaken = (error: unknown) => {
       const { kind, message } = failureOf(error);
-      const again = advice('The change is stored. Once the hosts answer, apply the plan.', apply);
-      return new FailureError({ kind, message: `No node was seen to take it. ${message}`, ...asNextStep(again) });
+      const again = advice('The change is stored. Once the hosts respond, apply the plan.', apply);
+      return new FailureError({ kind, message: `No node has confirmed the change. ${message}`, ...asNextStep(again) });
     };
     const later = isRevocation
-      ? 'A node that was left out learns of it as soon as it reaches another node. The next apply brings its host the file.'
-      : 'A node that was left out goes on as before. Apply the plan once its host answers.';
+      ? 'A node that was left out receives the change as soon as it reaches another node. The next apply copies the file to its host.'
+      : 'A node that was left out continues without the change. Apply the plan once its host responds.';
     // A restart would not help a node of an earlier release, which ignores the file.
     const [deliver] = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
     return {
@@ -73,7 +73,12 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
       touches: { changes: ['nodes'] },
       lock: 'some',
       steps: [
-        { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },
+        {
+          title: 'Store the trust settings',
+          risk: 'changesHost',
+          says: meaning.runs,
+          run: (work) => storeTrust(work, change),
+        },
         explained(deliver, notTaken),
         ...(isRevocation ? [] : [noteLeftOut(hosts)]),
       ],
@@ -111,7 +116,7 @@ export async function earlierReleases(parts: ClusterContext, cluster: StoredClus
     sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
   const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);
   if (earlier.length === 0) return [];
-  const text = `Not known to run a release that can do this: ${listed(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
+  const text = `These nodes are not known to run a release that supports this change: ${listed(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
   return [advice(text, { kind: 'applyPlan', cluster: name })];
 }
 

@@ -41,7 +41,7 @@ export async function alertSteps(parts: FileReader, given: Given): Promise<Step[
   if (file.alerts.receivers === undefined && present.length > 0)
     refuse(
       ['alerts'],
-      `${file.name} has receivers, and "receivers" is missing. To remove them, write "receivers: []".`,
+      `${file.name} has receivers, but "receivers" is missing. To remove them, write "receivers: []".`,
     );
   const wanted: NewReceiver[] = [];
   for (const [at, entry] of (file.alerts.receivers ?? []).entries()) {
@@ -104,14 +104,14 @@ async function receiverIn({
     inFile ??
     kept?.[secretNameOf({ name })] ??
     refuse(
-      `the cluster does not have the ${kind === 'mail' ? 'password' : 'whole URL'} of ${name} for ${destination}: give "secret-file".`,
+      `the cluster does not have the ${kind === 'mail' ? 'password' : 'full URL'} of ${name} for ${destination}: specify "secret-file".`,
     );
   const written = kind === 'mail' ? '' : (entry[kind] ?? '');
   const url = written.endsWith(LEFT_OUT) ? secret().trim() : written;
   if (inFile !== undefined && (kind === 'mail' ? user === undefined : url === written))
     refuse(`"secret-file" needs a "user", or a URL that ends in "${LEFT_OUT}".`, 'secret-file');
   if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
-    refuse(`the secret URL of ${name} is at another host: give "secret-file" with the whole URL.`, kind);
+    refuse(`the secret URL of ${name} is for another host: specify "secret-file" with the full URL.`, kind);
   const token = await tokenIn(
     { read, files, entry, path },
     kept?.[secretNameOf({ name })] === url ? kept[tokenNameOf({ name })] : undefined,
@@ -126,7 +126,7 @@ async function receiverIn({
   try {
     receiverOf(parsed.data);
   } catch {
-    refuse('"ca" is no certificate in PEM form.', 'ca');
+    refuse('"ca" is not a certificate in PEM format.', 'ca');
   }
   return parsed.data;
 }
@@ -138,7 +138,7 @@ async function tokenIn(
 ): Promise<string | undefined> {
   if (!entry.bearer && entry.header === undefined) return undefined;
   const inFile = await files.secret([...path, 'token-file'], entry['token-file'], destinationOf(entry));
-  return inFile ?? kept ?? read.refuse(path, 'the cluster has no token for this URL: give "token-file".');
+  return inFile ?? kept ?? read.refuse(path, 'the cluster has no token for this URL: specify "token-file".');
 }
 
 /** The field `alerts`, if the cluster has receivers. */

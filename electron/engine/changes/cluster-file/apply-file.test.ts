@@ -92,7 +92,7 @@ it.for([
       title,
       begin: async () => [operations.begin({ kind: 'clusterCreate', title, clusterId: 'c-aaaaaaaa' }, body)],
     });
-    const left = new FailureError({ kind: 'hostsLeft', message: 'db3 does not answer.', nextStep: 'Bring it back.' });
+    const left = new FailureError({ kind: 'hostsLeft', message: 'db3 does not respond.', nextStep: 'Bring it back.' });
     const facts = factsOf([step('Move db1', () => Promise.reject(left)), step('Later', async () => 'Done.')]);
 
     const { operationId } = await apply(facts, { ...context, store: { getCluster: () => ({ lifecycle }) } });

@@ -27,7 +27,7 @@ export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
     const done: Operation[] = [];
     return {
       kind: 'clusterCreate',
-      title: `Apply the file of ${shown.name}`,
+      title: `Apply the cluster file for ${shown.name}`,
       cluster: null,
       lock: 'ignore',
       touches: { reserves: cluster ? [cluster.clusterId] : [] },
@@ -38,7 +38,7 @@ export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
       }),
       outcome({ parts }) {
         failIfHostsAreLeft(parts, done);
-        return `${shown.name} is as the file describes it.`;
+        return `${shown.name} matches the file.`;
       },
     };
   },
@@ -49,16 +49,24 @@ function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
     new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
   const missing = plan.newHosts.map(({ name }) => name);
   if (missing.length > 0)
-    return failure('refused', `The fleet lacks ${listed(missing)}, or a trusted key.`, 'Add the hosts first.');
+    return failure(
+      'refused',
+      `These hosts are not in the fleet or have no trusted host key: ${listed(missing)}.`,
+      'Add the hosts first.',
+    );
   if (plan.hash !== order.plan)
-    return failure('stalePlan', `${plan.name} or its file has changed since the plan.`, 'Plan it again.');
+    return failure(
+      'stalePlan',
+      `${plan.name} or its file has changed since the plan was created.`,
+      'Create a new plan.',
+    );
   const unconfirmed = plan.deletes.filter((name) => !order.confirmNames.includes(name));
   if (unconfirmed.length > 0) {
     const names = listed(unconfirmed);
     return failure('notConfirmed', `The data of ${names} would be deleted.`, `Type ${names} to confirm.`);
   }
   if (plan.stopsWrites && !order.acceptOutage)
-    return failure('notAgreed', 'Writes would stop for a while.', 'Accept that first.');
+    return failure('notAgreed', 'Writes would stop for a while.', 'Accept the outage first.');
   return null;
 }
 
@@ -69,7 +77,7 @@ function rowOf(
 ): Plan<FileParts, null>['steps'][number] {
   const row = { ...WHOLE, step: `${number}. ${step.title}` };
   return {
-    title: 'Make a change of the file',
+    title: 'Apply a change from the file',
     risk: 'none',
     rows: [row],
     run: (work) =>
@@ -86,7 +94,7 @@ function failUnlessDone({ parts, run }: FileWork, { state, failure, title, remed
   if (state === 'succeeded' || isDone(parts, { failure, isLast }))
     return run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
   run.signal.throwIfAborted();
-  const message = `It is unknown how "${title}" ended.`;
+  const message = `The outcome of "${title}" is unknown.`;
   throw new FailureError(failure ?? { kind: 'unknownOutcome', message, nextStep: 'Apply the file again.' });
 }
 

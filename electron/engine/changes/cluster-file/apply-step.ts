@@ -24,7 +24,9 @@ export function applyStep(
     title,
     runs,
     stopsWrites,
-    warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} can spare none.`] : [],
+    warnings: stopsWrites
+      ? [`Writes stop while nodes restart, because ${name} has no node to spare for its quorum.`]
+      : [],
     async begin(work) {
       const { parts, run } = work;
       const settings = settingsChangeTo(file.settings.settings);

@@ -38,7 +38,7 @@ export async function backupSteps(parts: FileReader, given: Given): Promise<Step
     canonicalJson({ keep: DEFAULT_KEEP, ...duties.backups, secrets });
   if (stateOf(before) === stateOf(after)) return [];
   const configure: Step = {
-    title: `Set the backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
+    title: `Configure backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
     isDuty: true,
     begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };
@@ -51,19 +51,25 @@ function refuseLostLines(
   { keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {},
 ): void {
   if (recipients && backups?.['encrypt-to'] === undefined)
-    refuse(['backups'], 'backups are encrypted, and "encrypt-to" is missing. To end that, write "encrypt-to: []".');
+    refuse(
+      ['backups'],
+      'backups are encrypted, but "encrypt-to" is missing. To turn this off, write "encrypt-to: []".',
+    );
   if (store && backups?.to === undefined)
-    refuse(['backups'], `backups are sent to ${locationOf(store)}, and "to" is missing. To end that, write "to: off".`);
+    refuse(
+      ['backups'],
+      `backups are sent to ${locationOf(store)}, but "to" is missing. To turn this off, write "to: off".`,
+    );
   if (store?.kind === 's3' && store.sse && backups?.to === store.url && backups['s3-sse'] === undefined)
     refuse(
       ['backups'],
-      'uploads request server-side encryption, and "s3-sse" is missing. To end that, write "s3-sse: off".',
+      'uploads request server-side encryption, but "s3-sse" is missing. To turn this off, write "s3-sse: off".',
     );
   const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_KEEP[unit]);
   if (keepsMore && backups?.keep === undefined)
     refuse(
       ['backups'],
-      `backups are kept ${showKeep(keep)}, and "keep" is missing. To keep fewer, write "keep: ${showKeep()}".`,
+      `backups are kept ${showKeep(keep)}, but "keep" is missing. To keep fewer, write "keep: ${showKeep()}".`,
     );
 }
 
@@ -96,7 +102,7 @@ async function changeOf({ read: { file, refuse }, files }: Given): Promise<Backu
   const token = backupChangeSchema.shape.sessionToken.safeParse(
     await files.secret(at, s3['s3-session-token-file'], to),
   );
-  if (!token.success) refuse(at, 'the first line of "s3-session-token-file" is no session token.');
+  if (!token.success) refuse(at, 'the first line of "s3-session-token-file" is not a session token.');
   return {
     ...change,
     store,

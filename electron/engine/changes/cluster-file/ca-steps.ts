@@ -52,7 +52,7 @@ export async function caSteps(
   if (file.ca !== undefined && wanted === null)
     return {
       steps: [],
-      refusals: [`"ca": this console keeps no signed intermediate ${file.ca}. Import it first.`],
+      refusals: [`"ca": this console has no signed intermediate CA named ${file.ca}. Import it first.`],
       remedies: [{ kind: 'importCa', ca: file.ca }],
     };
   if (cluster === null) return { steps: [] };
@@ -81,13 +81,13 @@ export async function caSteps(
   const keys = keysOf(clusterId);
   const issuer = file.ca === undefined ? null : cas.get(file.ca);
   if (!isSameRoot(await keys.issuers.last(), issuer)) {
-    const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new CA, in stages.`;
+    const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Introduce the new root together with a new CA, in stages.`;
     const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
     return { steps: [], ...objections([way], []) };
   }
   // A renewal would end the pause, and shut out the clients that have not moved yet.
   if ((await keys.rotation.current())?.authority) {
-    const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish that first.`;
+    const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish the replacement first.`;
     return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   // This step comes last, so it must not be the first to find out.
@@ -98,6 +98,6 @@ export async function caSteps(
   const begin = (work: FileWork) =>
     beginPart(work, rotation, { order: { clusterId, authority: false, hold: false, ca: file.ca } });
   return {
-    steps: [...steps, { title: `Have the intermediate ${file.ca} sign new certificates for the nodes`, begin }],
+    steps: [...steps, { title: `Have the intermediate CA ${file.ca} sign new certificates for the nodes`, begin }],
   };
 }

@@ -128,7 +128,7 @@ it.each(['secret-file', 'ca'])('refuses a large file as %s', async (entry) => {
 
 it('keeps a stored token from another URL, and names the files of tokens and proxies', async () => {
   const hook = (entries: string) => `alerts: {receivers: [{webhook: https://chat.test/b, ${entries}}]}\n`;
-  await expect(plan(hook('bearer: true'))).rejects.toThrow('give "token-file"');
+  await expect(plan(hook('bearer: true'))).rejects.toThrow('specify "token-file"');
   await expect(plan(hook('token-file: secret'))).rejects.toThrow('"bearer: true" or "header"');
   const { secretFiles } = await plan(
     `${hook('header: X-Key, token-file: secret')}proxy: {url: http://other.test, user: ops, secret-file: secret}`,
@@ -148,6 +148,6 @@ it.for([
 it.for([
   ['', 'has no value'],
   ['socks5://a.test', 'http://HOST:PORT'],
-  ['http://ops:hush@a.test', 'apart from its URL'],
+  ['http://ops:hush@a.test', 'separately from its URL'],
   ['{url: http://a.test, except: 10.0.0.0/33}', 'addresses or networks'],
 ])('refuses the proxy %j', ([entry, says]) => expect(plan(`proxy: ${entry}`)).rejects.toThrow(says));

@@ -32,7 +32,7 @@ export async function hostsOf(parts: FileReader, read: ReadFile, folder: string 
   const found: FileHost[] = [];
   for (const [at, entry] of file.hosts.entries()) {
     const key = entry.key === undefined ? undefined : pathOf(parts, entry.key, folder);
-    if (key === null) refuse(['hosts', at, 'key'], '"key": give a path that begins with / or ~.');
+    if (key === null) refuse(['hosts', at, 'key'], '"key": specify a path that begins with / or ~.');
     const auth: HostAuth | undefined = key ? { kind: 'key', path: key } : entry.login && { kind: entry.login };
     const named = fleet.find(({ name }) => name === entry.name);
     const asNew = loginOf(entry, auth, named ?? (await configuredLogin(parts, entry)));
@@ -120,8 +120,8 @@ function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failu
   if (failure.kind !== 'unreachable' || (address ?? alias) !== undefined) return failure;
   return {
     ...failure,
-    message: `${name} is not in the fleet, and the file gives no address for it. Under its name: ${failure.message}`,
-    nextStep: 'Correct the name in the file, or give the host an "address" there.',
+    message: `${name} is not in the fleet, and the file specifies no address for it. Connecting by name failed: ${failure.message}`,
+    nextStep: 'Correct the name in the file, or add an "address" for the host.',
   };
 }
 
@@ -161,7 +161,7 @@ async function trustGiven(parts: FileReader, host: HostView, entry: HostEntry): 
     throw new FailureError({
       kind: 'hostKeyMismatch',
       host: name,
-      message: `The ${keyType} key of ${jumpHost === undefined ? name : `the jump host ${jumpHost}`} is ${fingerprint}, and the file says ${expected.join(' or ')}.`,
+      message: `The ${keyType} key of ${jumpHost === undefined ? name : `the jump host ${jumpHost}`} is ${fingerprint}, but the file says ${expected.join(' or ')}.`,
       nextStep:
         'Nothing was changed on any host. Check the address. If it is right, compare the key on the host itself, and correct the file.',
     });

@@ -44,7 +44,7 @@ export async function memberSteps(parts: FileReader, desired: DesiredMembers): P
   const stays = ({ name: node, host, standing }: PresentNode) =>
     standing === 'former'
       ? advice(`The former member ${node} stays on ${host} with its data.`, { kind: 'removeNode', cluster, node })
-      : advice(`${host} does not answer, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
+      : advice(`${host} does not respond, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
   return { steps: await Promise.all(steps), ...objections([], left.map(stays)) };
 }
 
@@ -115,8 +115,8 @@ function titleOf(change: NodeChange): string {
   const { name, host, peerPort, clientPort } = change.node;
   if (change.kind === 'remove') return `Remove ${name} on ${host}`;
   if (change.kind === 'move')
-    return `Move the data of ${name} on ${host} to ${change.dataFolder ?? 'the standard folder'}`;
+    return `Move the data of ${name} on ${host} to ${change.dataFolder ?? 'the default directory'}`;
   const { coming } = change;
-  if (coming.host !== host) return `Replace ${name} on ${host} by a node on ${coming.host}`;
-  return `Replace ${name} on ${host} by a node with peer-port ${coming.peerPort ?? peerPort} and client-port ${coming.clientPort ?? clientPort}`;
+  if (coming.host !== host) return `Replace ${name} on ${host} with a node on ${coming.host}`;
+  return `Replace ${name} on ${host} with a node that has peer-port ${coming.peerPort ?? peerPort} and client-port ${coming.clientPort ?? clientPort}`;
 }

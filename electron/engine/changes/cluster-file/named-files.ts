@@ -23,9 +23,9 @@ export interface NamedFiles {
 export function namedFiles(parts: Pick<FileParts, 'world'>, { refuse }: ReadFile, folder?: string): NamedFiles {
   const secretFiles: SecretFile[] = [];
   const read = async (at: Path, written: string, maxBytes: number) => {
-    const path = pathOf(parts, written, folder) ?? refuse(at, `${nameOf(at)}: give a path that begins with / or ~.`);
+    const path = pathOf(parts, written, folder) ?? refuse(at, `${nameOf(at)}: specify a path that begins with / or ~.`);
     const bytes = await readSmallFile(path, maxBytes).catch(({ message }: Error) =>
-      refuse(at, `the file of ${nameOf(at)} cannot be read: ${message}.`),
+      refuse(at, `the file for ${nameOf(at)} cannot be read: ${message}.`),
     );
     return { path, bytes };
   };
@@ -35,7 +35,7 @@ export function namedFiles(parts: Pick<FileParts, 'world'>, { refuse }: ReadFile
       if (written === undefined) return undefined;
       const { path, bytes } = await read(at, written, SECRET_FILE_BYTES);
       secretFiles.push({ path, goesTo });
-      return decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file of ${nameOf(at)} is empty.`);
+      return decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file for ${nameOf(at)} is empty.`);
     },
     async certificates(at, written) {
       if (written === undefined || written.includes('-----BEGIN')) return written;

@@ -52,7 +52,11 @@ export async function creation(
   }));
   return {
     steps: [
-      { title, runs: isKnown ? (onHosts?.runs ?? []) : ['check the hosts, and change none unless all are fit'], begin },
+      {
+        title,
+        runs: isKnown ? (onHosts?.runs ?? []) : ['check the hosts, and continue only if all of them pass'],
+        begin,
+      },
     ],
     onHosts,
     objections: onHosts === null ? [] : [objections(mayRunAlready(file.name, seen), []), onHosts],
@@ -68,6 +72,6 @@ export function mayRunAlready(
     [peerPort, clientPort].every((wanted) => listeners.some(({ port }) => port === wanted)),
   );
   if (taken === undefined) return [];
-  const text = `This console does not know ${cluster}. If it already runs on ${taken.host}, do not stop it: take it over.`;
+  const text = `This console does not know ${cluster}. If it already runs on ${taken.host}, do not stop it: adopt it.`;
   return [advice(text, { kind: 'adoptCluster', host: taken.host })];
 }

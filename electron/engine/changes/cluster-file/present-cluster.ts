@@ -70,7 +70,7 @@ export async function changes(parts: FileReader, desired: DesiredCluster): Promi
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0
-      ? [apply(title), ...members.steps, apply('Apply what is left to the hosts')]
+      ? [apply(title), ...members.steps, apply('Apply the remaining changes to the hosts')]
       : [...members.steps, ...(isNeeded ? [apply(title)] : [])];
 
   // What stands in the way of an apply does not hold up the changes that need none.
@@ -92,7 +92,7 @@ function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, c
   if (conflicts.length > 0) return conflicts;
   const unfinished = orderInTheWay(nodes.status(clusterId), 'clusterCreate');
   if (unfinished !== null) return [unfinished];
-  const otherPlace = `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`;
+  const otherPlace = `"place" cannot change: ${name} has ${place}, but the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
   const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
   if (node === undefined || host?.stored?.hostId !== node.hostId || second || other) return refusals;
@@ -107,7 +107,7 @@ function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, c
     ...refusals,
     ...differing.map(
       ([key, is]) =>
-        `"${key}" cannot change while ${node.name} is the only node: it has ${is}. Add a second host with it.`,
+        `"${key}" cannot change while ${node.name} is the only node: it uses ${is}. Add a second host with the new port.`,
     ),
   ];
 }
@@ -175,12 +175,12 @@ function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
   const { name, reachability } = hosts.view(hostId);
   const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
   return [
-    `The changes need every host, and ${name} does not answer. Bring it back, or take it out of the file.`,
+    `The changes need every host, but ${name} does not respond. Bring it back, or remove it from the file.`,
     ...why,
   ];
 }
 
 function startOver({ name }: StoredCluster): Objections {
-  const text = `If ${name} has never served, destroy it and apply the file again.`;
+  const text = `If ${name} has never served clients, destroy it and apply the file again.`;
   return objections([advice(text, { kind: 'destroyCluster', cluster: name })], []);
 }

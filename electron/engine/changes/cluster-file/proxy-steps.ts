@@ -31,6 +31,6 @@ async function proxyIn({ read: { file, refuse }, files }: Given, now: WantedDuti
   const password =
     (await files.secret(at, entry['secret-file'], destination)) ??
     keptPassword(now, proxy) ??
-    refuse(at, `the cluster does not have the password for ${destination}: give "secret-file".`);
+    refuse(at, `the cluster does not have the password for ${destination}: specify "secret-file".`);
   return { ...proxy, password };
 }

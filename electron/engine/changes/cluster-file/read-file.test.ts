@@ -67,36 +67,36 @@ it('reads every setting as it is written, and the JSON schema has each', () => {
 });
 
 it.each([
-  ['', 'line 1: a cluster file has the entries name and hosts'],
+  ['', 'line 1: a cluster file needs the entries name and hosts'],
   ['```yaml\nname: a\n```', 'line 1: remove the ```'],
   ['hosts: [a]', 'line 1: "name" is missing.'],
-  ['name: a\nhosts: []', 'line 2: "hosts": give at least one host.'],
-  ['name: a\nhosts:\n  - a\n  - Db_2', 'line 4: "hosts": use lower-case letters'],
+  ['name: a\nhosts: []', 'line 2: "hosts": specify at least one host.'],
+  ['name: a\nhosts:\n  - a\n  - Db_2', 'line 4: "hosts": use up to 32 lower-case letters'],
   ['name: a\nhosts:\n  - a\n  - name: a', 'line 4: "hosts": a is listed twice'],
   ['name: a\nhosts:\n  - a\n  - address: b', 'line 4: "name" is missing.'],
-  ['name: a\nhosts:\n  - name: a\n    port: ssh', 'line 4: "port": give a port from 1 to 65535.'],
+  ['name: a\nhosts:\n  - name: a\n    port: ssh', 'line 4: "port": specify a port from 1 to 65535.'],
   ['name: a\nhosts:\n  - name: a\n    address: 10.0.0.010', 'line 4: "address": write 10.0.0.10 instead'],
   ['name: a\nhosts:\n  - name: a\n    user:', 'line 4: "user" has no value.'],
-  ['name: a\nhosts:\n  - name: a\n    key: k\n    login: agent', 'line 5: "login": give either "key" or "login".'],
-  ['name: a\nhosts:\n  - name: a\n    labels: {rack: r 1}', 'line 4: "labels": rack has a space or a comma.'],
-  ['name: a\nhosts:\n  - name: a\n    fingerprint: abc', 'line 4: "fingerprint": Give "SHA256:"'],
+  ['name: a\nhosts:\n  - name: a\n    key: k\n    login: agent', 'line 5: "login": specify either "key" or "login".'],
+  ['name: a\nhosts:\n  - name: a\n    labels: {rack: r 1}', 'line 4: "labels": rack contains a space or a comma.'],
+  ['name: a\nhosts:\n  - name: a\n    fingerprint: abc', 'line 4: "fingerprint": Specify "SHA256:"'],
   ['name: a\nhosts:\n  a: {}', 'line 2: "hosts" takes a list'],
-  ['name: a\nhosts: a\nplace: opt', 'line 3: "opt" is not known here. Known: home, system.'],
-  ['name: a\nhosts: a\npeer-port: 1\npeer_port: 2', 'line 4: "peer-port" is given twice.'],
+  ['name: a\nhosts: a\nplace: opt', 'line 3: "opt" is not valid here. Expected one of: home, system.'],
+  ['name: a\nhosts: a\npeer-port: 1\npeer_port: 2', 'line 4: "peer-port" is specified twice.'],
   ['name: a\nhosts: a\nsettings:\n  quota: 1,5 GiB', 'line 4: "quota": a comma may mark decimals'],
   ['name: a\nhosts: a\nsettings:\n  heartbeat: 1s', 'line 4: "heartbeat": the election timeout (300 ms) must be'],
-  ['name: a\nhosts: a\n---\nname: b', 'line 3: a file holds one cluster.'],
+  ['name: a\nhosts: a\n---\nname: b', 'line 3: a file can contain only one cluster.'],
 ])('names line and cause: %j', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
 
 it('refuses a password without repeating it', () => {
   const message = refusal('name: a\nhosts:\n  - name: a\n    password: hunter2');
-  expect(message).toContain('line 4: "password" is not known here');
+  expect(message).toContain('line 4: "password" is not valid here');
   expect(message).not.toContain('hunter2');
 });
 
 it.each(['|', '>-'])('refuses a private key in place of its path without repeating it: %s', (style) => {
   const text = `name: a\nhosts:\n- name: a\n  key: ${style}\n    -----BEGIN OPENSSH PRIVATE KEY-----\n    hunter2`;
-  expect(refusal(text)).toBe('f.yaml, line 4: "key": give the path of the key, not the key itself.');
+  expect(refusal(text)).toBe('f.yaml, line 4: "key": specify the path of the key, not the key itself.');
 });
 
 it('takes an empty list of further names as none', () => {

@@ -37,7 +37,7 @@ export function readClusterFile(text: string, source: string): ReadFile {
   const offsetOf = (path: Path): number => offsets.get(idOf(path)) ?? (path.length && offsetOf(path.slice(0, -1)));
   const refuse = (path: Path, message: string) => refuseAt(offsetOf(path), message);
   const tree = writtenTree(text, 'cluster', refuseAt);
-  if (!isMap(tree)) return refuse([], 'a cluster file has the entries name and hosts; this file has none.');
+  if (!isMap(tree)) return refuse([], 'a cluster file needs the entries name and hosts; this file has no entries.');
   const parsed = clusterFileSchema.safeParse(valueOf(tree, clusterFileJsonSchema(), [], { offsets, refuse }));
   if (parsed.success) return { file: parsed.data, has: (path) => offsets.has(idOf(path)), refuse };
   const issues = parsed.error.issues.flatMap(causesOf);
@@ -84,7 +84,7 @@ function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: Path,
     reading.offsets.set(idOf(at), key?.range?.[0] ?? node.range?.[0] ?? 0);
     const form = known.includes(name) ? properties[name] : any;
     if (typeof form !== 'object') return reading.refuse(at, notKnown(name, known));
-    if (entries.has(name)) return reading.refuse(at, `"${name}" is given twice.`);
+    if (entries.has(name)) return reading.refuse(at, `"${name}" is specified twice.`);
     entries.set(name, valueOf(value, form, at, reading));
   }
   return Object.fromEntries([...entries].filter(([, value]) => value !== undefined));

@@ -70,7 +70,7 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
     const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
     return {
       kind: 'membersChange',
-      title: `Abandon the unfinished change of ${cluster.name}`,
+      title: `Abandon the unfinished change to ${cluster.name}`,
       cluster,
       refusals: away.length === 0 ? [] : [cannotTell(order, facts)],
       // It is always part of an operation that keeps other changes out.
@@ -79,7 +79,7 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
       lock: 'some',
       steps: [...(isBegun ? stopGeneration(order, nodes) : []), ...back.steps],
       outcome: (work) =>
-        `The ${what} of ${cluster.name} is abandoned. The nodes have the data from before.${back.sayLeft(work)}`,
+        `The ${what} of ${cluster.name} was abandoned. The nodes have their previous data.${back.sayLeft(work)}`,
     };
   },
 };
@@ -105,11 +105,11 @@ function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): Re
 
 function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, hasMajority: boolean): Advice {
   return command.kind === 'recover' || !hasMajority
-    ? advice('Otherwise recover the cluster from the nodes that are left.', {
+    ? advice('Otherwise recover the cluster from the remaining nodes.', {
         kind: 'recoverCluster',
         cluster: cluster.name,
       })
-    : advice('Otherwise continue it, and then go back to the data from before.', {
+    : advice('Otherwise continue the change, and then roll back to the previous data.', {
         kind: 'continueChange',
         cluster: cluster.name,
         command,
@@ -119,9 +119,9 @@ function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, h
 function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
   return new FailureError({
     kind: 'refused',
-    message: `It is unknown whether the new data of ${cluster.name} has taken writes: ${listed(away)} cannot be reached. Nothing was changed.`,
+    message: `It is unknown whether the new data of ${cluster.name} has received writes: ${listed(away)} cannot be reached. Nothing was changed.`,
     ...asNextStep(
-      advice(`Bring ${listed(away)} back, then abandon it again.`, { kind: 'checkHosts', hosts: [...away] }),
+      advice(`Bring ${listed(away)} back, then abandon the change again.`, { kind: 'checkHosts', hosts: [...away] }),
       insteadOfAbandoning(order, cluster, isMajority(members.length - away.length, members.length)),
     ),
   });
@@ -147,16 +147,16 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
   const stop = (work: ClusterWork, on: NodeOnHost) =>
     work.run.step({ ...stepName(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
   return [
-    look('Look for new writes'),
+    look('Check for new writes'),
     refuse,
     markAs('provisioning'),
     {
       title: 'Stop the nodes of the new generation',
       risk: 'stopsVoter',
-      says: 'stop the nodes, unless the new data has taken a write',
+      says: 'stop the nodes, unless the new data has received a write',
       run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
     },
-    look('Look for writes that came before the stop'),
+    look('Check for writes that arrived before the stop'),
     ...[...onAllHosts(continueGeneration()).steps, markAs('provisioned')].map(ifUsed),
     refuse,
   ];
@@ -166,7 +166,7 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
   const { parts, cluster, claim, log } = work;
   const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
   if (isKnown || seed === undefined) return true;
-  const { found } = await claim.run.step({ ...WHOLE, step: 'Look for new writes' }, async () => {
+  const { found } = await claim.run.step({ ...WHOLE, step: 'Check for new writes' }, async () => {
     const reading = { signal: claim.run.signal, log };
     const survey = (on: NodeOnHost) =>
       surveyFolder(parts, { on, path: on.dataDir }, reading).catch((error: unknown) => {
@@ -177,24 +177,27 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
       .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
       // A write is on the disks of a majority before it is acknowledged, in a slot after the seed's.
       .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
-    return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
+    return { state: 'succeeded', detail: some ? 'new writes found' : 'no new writes', found: some };
   });
   return found;
 }
 
 function cannotRead(order: ReseedOrder, { cluster, host }: NodeOnHost, cause: unknown): FailureError {
   const failure = failureOf(cause, { host: host.name });
-  const message = `It is unknown whether the new data of ${cluster.name} has taken writes, because it cannot be read on ${host.name}: ${failure.message}`;
-  const nextStep = asNextStep('If that can be mended, abandon it again.', insteadOfAbandoning(order, cluster, true));
+  const message = `It is unknown whether the new data of ${cluster.name} has received writes, because it cannot be read on ${host.name}: ${failure.message}`;
+  const nextStep = asNextStep(
+    'If that can be repaired, abandon the change again.',
+    insteadOfAbandoning(order, cluster, true),
+  );
   return new FailureError({ ...failure, message, ...nextStep }, { cause });
 }
 
 function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder): FailureError {
   return new FailureError({
     kind: 'refused',
-    message: `The new data of ${name} has taken writes, which abandoning would lose. They are kept.`,
+    message: `The new data of ${name} has received writes, which would be lost by abandoning the change. The writes are kept.`,
     ...asNextStep(
-      advice('Continue the change. Afterwards you can go back to the data from before.', {
+      advice('Continue the change. Afterwards you can roll back to the previous data.', {
         kind: 'continueChange',
         cluster: name,
         command,
@@ -222,7 +225,7 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: R
       reading,
     );
     if (generationIn(observed.contents.get(node.config)) !== order.generation.number)
-      return { state: 'unchanged', detail: `${member.name} has not got the new data` } as const;
+      return { state: 'unchanged', detail: `${member.name} does not have the new data` } as const;
     configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
   }
   const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;

@@ -18,6 +18,6 @@ export function sayHostsLeftOut(rollout: Rollout): string {
 function adviceForAway({ parts, away, cluster }: Rollout): Advice[] {
   if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return [];
   const hosts = listed(away.map(({ desired }) => desired.host.name));
-  const text = `${hosts} did not answer. The other nodes refuse the old data there: apply the plan when ${away.length === 1 ? 'it is' : 'they are'} back.`;
+  const text = `${hosts} did not respond. The other nodes reject nodes that have the old data: apply the plan when ${away.length === 1 ? 'the host is' : 'the hosts are'} back.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
 }

@@ -32,7 +32,7 @@ export async function standDown(parts: ProvisioningParts, outdated: Outdated, re
   const { cluster, generation } = outdated;
   const on = await reachNode(parts, outdated, reading.signal);
   const input = { node: on, generationId: `${cluster.clusterId}/${generation}/0`, fence: null, onlyBelow: generation };
-  const what = `stop ${on.member.name} for good`;
+  const what = `stop ${on.member.name} permanently`;
   const hasStoodDown = await runOnNode(parts, { script: fenceData, input }, { ...reading, on, what });
   const member = parts.store.getMember(on.member.nodeId);
   if (member?.former === undefined) return hasStoodDown ? 'stopped' : 'current';

@@ -27,7 +27,7 @@ async function afterFailure(work: ClusterWork, error: unknown): Promise<unknown>
   if (now.lifecycle !== 'provisioning') await parts.seeds.discard(now.clusterId, generationOf(now) + 1);
   else if (now.order && unfinishedReseed(now)?.stage === 'stopping' && !run.signal.aborted)
     await abandonWithin(work, now.order).catch((err: unknown) =>
-      parts.log.warn({ err }, 'the order was not taken back'),
+      parts.log.warn({ err }, 'the stored change request was not reverted'),
     );
   return error;
 }

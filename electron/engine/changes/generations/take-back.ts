@@ -26,18 +26,18 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
       run: (work) => storeBefore(work, order),
     },
     {
-      title: 'Put the data back',
+      title: 'Restore the previous data',
       risk: 'touchesData',
-      says: 'put the data from before back',
+      says: 'restore the previous data',
       run: (work) =>
         allHosts(membersOf(work, order.fenced), async (member) => {
           if (!(await putBack(work, order, member))) left.push(member);
         }),
     },
     {
-      title: 'Start the nodes that ran',
+      title: 'Start the nodes that were running',
       risk: 'changesHost',
-      says: 'start the nodes that ran before',
+      says: 'start the nodes that were running before',
       async run(work) {
         const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
         await allHosts(membersOf(work, ran), (member) => start(work, member).catch(() => void down.push(member.name)));
@@ -64,7 +64,7 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
     if (names.length > 0) run.recommend([{ kind: 'abandonChange', cluster: cluster.name }]);
     if (down.length > 0) run.recommend([{ kind: 'showStatus', cluster: cluster.name }]);
     return [
-      names.length === 0 ? '' : ` ${listed(names)} cannot start yet: abandon it again when all hosts answer.`,
+      names.length === 0 ? '' : ` ${listed(names)} cannot start yet: abandon the change again when all hosts respond.`,
       down.length === 0 ? '' : ` ${listed(down.toSorted())} did not start: see the cluster's status.`,
     ].join('');
   };
@@ -101,11 +101,11 @@ async function putBack({ parts, cluster, claim, log }: ClusterWork, order: Resee
       fence: claim.guardOn(on),
       staysFenced: member.former?.hasStoodDown === true,
     };
-    const what = `put the data of ${member.name} back`;
+    const what = `restore the previous data of ${member.name}`;
     await runOnNode(parts, { script: takeBackData, input }, { on, what, signal: run.signal, log });
     return { state: 'succeeded', detail: `in ${on.dataDir}` };
   };
-  const { state } = await run.step(stepName(parts.hosts.get(member.hostId), 'Put the data back'), () =>
+  const { state } = await run.step(stepName(parts.hosts.get(member.hostId), 'Restore the previous data'), () =>
     work().catch((error: unknown): StepResult => {
       if (run.signal.aborted || failureOf(error).kind === 'lockLost') throw error;
       return { state: 'skipped', detail: failureOf(error).message };

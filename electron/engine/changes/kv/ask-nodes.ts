@@ -15,7 +15,8 @@ const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
 const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatient: true };
 /** No further node is asked after the nodes that were reached have taken this long. */
 const PATIENCE_MS = 6000;
-const CHECK_KEY = 'Check the key once a majority works. Repeating the same change is safe: it is not made twice.';
+const CHECK_KEY =
+  'Check the key once the cluster has a quorum. Repeating the same change is safe: it is not made twice.';
 
 export interface NodesToAsk {
   readonly cluster: string;
@@ -114,7 +115,7 @@ function* attempts({ ways, isWorking }: NodesToAsk, failed: readonly Failed[]) {
 function onlySilence(cluster: string, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} answered in time. ${reasons.join('; ')}. Nothing was changed.`,
+    message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. Nothing was changed.`,
     ...asNextStep(advice(AFTER_SILENCE, { kind: 'showStatus', cluster })),
   });
 }
@@ -122,14 +123,14 @@ function onlySilence(cluster: string, reasons: readonly string[]): FailureError 
 function noAnswer(cluster: string, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} can answer for the cluster. ${reasons.join('; ')}. Nothing was changed.`,
+    message: `No node of ${cluster} can respond on behalf of the cluster. ${reasons.join('; ')}. Nothing was changed.`,
     nextStep:
-      'A majority of the nodes must work, and this computer must reach their client ports or their hosts. What a single node knows can still be read.',
+      'A majority of the nodes must be working, and this computer must be able to reach their client ports or their hosts. You can still read the local data of a single node.',
   });
 }
 
 function silentNode(reasons: readonly string[]): FailureError {
-  const message = `The chosen node does not answer. ${reasons.join('; ')}.`;
+  const message = `The chosen node does not respond. ${reasons.join('; ')}.`;
   return new FailureError({
     kind: 'noAnswer',
     message,
@@ -148,7 +149,7 @@ function unknownChange(cluster: string, reasons: readonly string[], nextStep: st
 function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError): FailureError {
   if (error.refusal === 'compacted' || error.refusal === 'futureRevision') {
     const isCompacted = error.refusal === 'compacted';
-    const why = isCompacted ? 'it was compacted away' : 'it is still to come';
+    const why = isCompacted ? 'it has been compacted' : 'it is a future revision';
     const next = isCompacted
       ? advice('Choose a later revision. Older values are only in backups.', {
           kind: 'readRunbook',
@@ -159,13 +160,13 @@ function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError):
     return new FailureError({ kind: 'noSuchRevision', message, ...asNextStep(next) }, { cause: error });
   }
   if (error.refusal === 'unknownMethod') {
-    const message = `${name} runs an earlier release, which cannot answer this.`;
-    const next = asNextStep(advice('Apply the cluster to upgrade its nodes.', { kind: 'applyPlan', cluster }));
+    const message = `${name} runs an earlier release, which does not support this request.`;
+    const next = asNextStep(advice('Apply the plan to upgrade the nodes.', { kind: 'applyPlan', cluster }));
     return new FailureError({ kind: 'nodeTooOld', message, ...next }, { cause: error });
   }
   const way =
     error.refusal === 'noSpace'
-      ? advice("The cluster's health says which limit was reached and what to do.", { kind: 'showStatus', cluster })
+      ? advice("The cluster's health shows which limit was reached and what to do.", { kind: 'showStatus', cluster })
       : 'Fix the problem that the node reports.';
   const next = asNextStep(joined(['Nothing was changed.', way]));
   return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });

@@ -131,7 +131,7 @@ describe('the revision at a time', () => {
     expect(await at(store, second(15))).toBe(2);
     store.compact(kept);
     const { message } = (await at(store, second(15))) as { message: string };
-    const [, begin = ''] = /begins at (.*?)\. .* compacted away/.exec(message) ?? [];
+    const [, begin = ''] = /begins at (.*?)\. .* has been compacted/.exec(message) ?? [];
     expect(await at(store, readTime(begin, { nowUnixMs: Date.now() }) as number)).toBe(kept);
   });
 
@@ -140,7 +140,7 @@ describe('the revision at a time', () => {
     const said = (words: string) => ({ kind: 'noSuchRevision', message: expect.stringContaining(words) as string });
     putAt(store, 0);
     expect(await at(store, second(5))).toMatchObject({
-      ...said('recorded no time'),
+      ...said('has not recorded the time'),
       remedies: [{}, { kind: 'recordChanges' }],
     });
     for (const [number, isRecorded] of [
@@ -151,8 +151,8 @@ describe('the revision at a time', () => {
       store.node.recordChanges = isRecorded;
       putAt(store, number);
     }
-    expect(await at(store, second(5))).toMatchObject(said('The first time that orders has recorded'));
-    expect(await at(store, second(25))).toMatchObject(said('recorded no times between'));
+    expect(await at(store, second(5))).toMatchObject(said('The earliest timestamp that orders has recorded'));
+    expect(await at(store, second(25))).toMatchObject(said('recorded no timestamps between'));
     expect(await at(store, Date.now() + 60_000)).toMatchObject(said('in the future'));
   });
 });

@@ -108,8 +108,8 @@ function unknownAt(
     const since = at.kind === 'tooEarly' ? '' : ` since ${formatZonedTime(at.sinceUnixMs)}`;
     return new FailureError({
       kind,
-      message: `${cluster} has recorded no time of a change${since}, so its keys at ${time} are not known.`,
-      nextStep: `Instead, ${byRevision}. Later changes have times if the setting “Record changes” is on.`,
+      message: `${cluster} has not recorded the time of any change${since}, so its keys at ${time} are not known.`,
+      nextStep: `Instead, ${byRevision}. Later changes have timestamps if the setting “Record changes” is on.`,
       remedies: [listing, { kind: 'recordChanges', cluster }],
     });
   }
@@ -118,20 +118,20 @@ function unknownAt(
   if (at.kind === 'notRecorded')
     return new FailureError({
       kind,
-      message: `${cluster} recorded no times between ${formatZonedTime(at.sinceUnixMs)} and ${until}, so its keys at ${time} are not known.`,
+      message: `${cluster} recorded no timestamps between ${formatZonedTime(at.sinceUnixMs)} and ${until}, so its keys at ${time} are not known.`,
       nextStep: `Choose a time outside that period, or ${byRevision}.`,
       remedies: [listing],
     });
   if (oldest.isCompacted && oldest.atUnixMs !== null)
     return new FailureError({
       kind,
-      message: `The history of ${cluster} begins at ${until}. What it held at ${time} was compacted away.`,
+      message: `The history of ${cluster} begins at ${until}. Its data as of ${time} has been compacted.`,
       nextStep: 'Choose that time or a later one. Older values are only in backups.',
       remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
     });
   return new FailureError({
     kind,
-    message: `The first time that ${cluster} has recorded is ${until}, so its keys at ${time} are not known.`,
+    message: `The earliest timestamp that ${cluster} has recorded is ${until}, so its keys at ${time} are not known.`,
     nextStep: `Choose that time or a later one, or ${byRevision}.`,
     remedies: [listing],
   });

@@ -35,7 +35,7 @@ it('revokes what the preview showed, and names the leases that stay', async () =
   store.node.recordChanges = true;
   const shown = await store.preview('api');
   expect(shown).toMatchObject({ plan: { total: 5000 }, keys: ['lock/7'] });
-  expect(shown.warnings.join()).toMatch(/1 key of locks.*1 lease whose grantor is unknown/);
+  expect(shown.warnings.join()).toMatch(/1 key used by locks.*1 lease whose grantor is unknown/);
   store.grant(-3n);
   const { outcome } = await store.revoke(shown);
   expect(outcome).toMatch(/Revoked 5,000 leases of api.*1 lease since the preview.*unknown/);

@@ -38,7 +38,7 @@ export async function previewRevocation(
     warnings: [
       renewed > 0 && `This includes ${leaseCount(renewed)} renewed at least once, which may still be in use.`,
       lockKeys > 0 &&
-        `This deletes ${keyCount(lockKeys)} of locks or elections. A holder that is still running may keep working beside the next holder.`,
+        `This deletes ${keyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
       total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
       unattributedNote(value.unattributed),
     ].filter((warning) => warning !== false),
@@ -61,7 +61,7 @@ export async function revocationStep(
   const standing = (revoked: number) => `Revoked ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
   if (before === null) audit.progress(about, { result: 'unknown', outcome: standing(0) });
   try {
-    const check = 'Once a majority works, revoke the leases of this client again.';
+    const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
     const { value } = await askNodes({ ...nodes, mayChange: true, check }, (client) => client.revokeGranted(plan));
     const { isComplete, remaining } = value;
     const revoked = revokedBefore + value.revoked;

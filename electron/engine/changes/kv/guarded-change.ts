@@ -91,7 +91,7 @@ function changedSince(
   if (isRepeated)
     return new FailureError({
       kind: 'changeUnknown',
-      message: `The first attempt got no answer, and ${key} is now in neither the old nor the requested state: ${now}. It is unknown whether this change was applied in between.`,
+      message: `The first attempt got no response, and ${key} is now in neither the old nor the requested state: ${now}. It is unknown whether this change was applied in between.`,
       nextStep: 'Check the earlier versions of the key.',
     });
   if (change.seenRevision === 0)

@@ -90,23 +90,23 @@ function standing({ total, overwriteUpTo }: ImportBatch, tallies: Tallies): stri
   const { missing, same, different } = tallies;
   const done =
     keysIn(tallies) < total
-      ? `The import got through ${keysIn(tallies)} of ${counted(total, 'key')}`
+      ? `The import processed ${keysIn(tallies)} of ${counted(total, 'key')}`
       : `The import of ${counted(total, 'key')} is complete`;
-  const others = overwriteUpTo === null ? 'left with another value' : 'overwritten';
-  return `${done}: ${missing} created, ${different} ${others}, ${same} the same already.`;
+  const others = overwriteUpTo === null ? 'skipped with a different value' : 'overwritten';
+  return `${done}: ${missing} created, ${different} ${others}, ${same} already identical.`;
 }
 
 /** The causes' own messages say "Nothing was changed", which holds only for the last transaction. */
 function stopped(error: unknown, { said, unsure }: { said: string; unsure: readonly Pair[] }): FailureError {
   const { kind, message, remedies } = failureOf(error);
   const isUnanswered = kind === 'noAnswer' || kind === 'changeUnknown';
-  const why = isUnanswered ? 'Then no majority of the nodes answered.' : `Then it was refused: ${message}`;
+  const why = isUnanswered ? 'Then no majority of the nodes responded.' : `Then it was refused: ${message}`;
   const open =
     kind === 'changeUnknown'
       ? ` The next ${counted(unsure.length, 'key')}, from ${unsure[0]?.key} on, may have been written too.`
       : '';
   const first = isUnanswered
-    ? 'Wait until a majority works.'
+    ? 'Wait until the cluster has a quorum.'
     : kind === 'changedSince'
       ? 'Check that key.'
       : 'Fix the problem that the node reports.';
@@ -151,11 +151,11 @@ function refuseLarge(one: Compared, { cluster, maxRequestBytes }: Awaited<Return
   if (2 * one.key.length + one.value.length < BYTES_PER_TRANSACTION) return;
   const bytes = TxnRequest.encode(writeOf([one])).finish().length;
   if (bytes <= maxRequestBytes) return;
-  const raise = `Raise the setting "${settingTexts.maxRequestBytes.label}" of ${cluster} and apply it, or take`;
+  const raise = `Raise the setting "${settingTexts.maxRequestBytes.label}" of ${cluster} and apply it, or remove`;
   throw new FailureError({
     kind: 'badKeysFile',
-    message: `Writing ${one.name} takes a request of ${bytes} bytes, and ${cluster} accepts ${maxRequestBytes}.`,
-    nextStep: `Nothing was changed. ${bytes > MOST_REQUEST_BYTES ? 'Take' : raise} this key out of the file.`,
+    message: `Writing ${one.name} requires a request of ${bytes} bytes, but ${cluster} accepts at most ${maxRequestBytes}.`,
+    nextStep: `Nothing was changed. ${bytes > MOST_REQUEST_BYTES ? 'Remove' : raise} this key from the file.`,
   });
 }
 

@@ -93,8 +93,8 @@ async function changeKey(
   let revision = 0;
   await parts.audit.of(about, async () => {
     revision = await changeGuarded(nodes, change);
-    const before = seenRevision === 0 ? 'there was none' : `it was at revision ${seenRevision}`;
-    return `${value === null ? 'Deleted' : describe(value)} at revision ${revision}; before, ${before}.`;
+    const before = seenRevision === 0 ? 'the key did not exist' : `it was at revision ${seenRevision}`;
+    return `${value === null ? 'Deleted' : describe(value)} at revision ${revision}; previously, ${before}.`;
   });
   return { revision };
 }

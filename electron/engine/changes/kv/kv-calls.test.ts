@@ -264,7 +264,9 @@ describe('export and import', () => {
     const file = await exported();
     expect((await plan(file)).tallies.same).toBe(1);
     await remove('large');
-    await expect(plan(file)).rejects.toThrow(/Writing large takes a request of \d+ bytes, and orders accepts 1572864/);
+    await expect(plan(file)).rejects.toThrow(
+      /Writing large requires a request of \d+ bytes, but orders accepts at most 1572864/,
+    );
     await here.close();
     here = await start(MOST_REQUEST_BYTES);
     await run(await plan(file));
@@ -279,7 +281,7 @@ describe('export and import', () => {
     const planned = await plan(numbered(2));
     await write('k1000', 'newer');
     await expect(run(planned, true)).rejects.toThrow(/k1000 was written at revision 4, after the preview/);
-    expect(await run(await plan(numbered(2)), true)).toMatch(/complete: 0 created, 1 overwritten, 1 the same/);
+    expect(await run(await plan(numbered(2)), true)).toMatch(/complete: 0 created, 1 overwritten, 1 already identical/);
     expect(await valueOf('k1000')).toBe('v');
   });
 
@@ -287,7 +289,7 @@ describe('export and import', () => {
     const file = numbered(2500);
     const planned = await plan(file);
     file.write('w', file.lastIndexOf('v'));
-    await expect(run(planned)).rejects.toThrow(/The file has changed .* got through 2000 of 2500 keys/);
+    await expect(run(planned)).rejects.toThrow(/The file has changed .* processed 2000 of 2500 keys/);
     expect(here.node.machine.keyCount).toBe(2000);
   });
 
@@ -308,13 +310,13 @@ describe('export and import', () => {
         node.machine.keyCount < 2300 ? propose(...args) : Promise.reject(new NodeUnavailableError('timeout', true)),
       );
     const stands =
-      /got through 2300 of 2500 keys: 2300 created.* The next 100 keys, from k3300 on, may have been written too/;
+      /processed 2300 of 2500 keys: 2300 created.* The next 100 keys, from k3300 on, may have been written too/;
     await expect(run(await plan(numbered(2500)))).rejects.toThrow(stands);
     expect(audit.at(-1)).toMatchObject({ result: 'unknown', outcome: expect.stringMatching(stands) as string });
     expect(new Set(audit.map(({ operationId }) => operationId)).size).toBe(1);
     spy.mockRestore();
     expect(await run(await plan(numbered(2500)))).toMatch(
-      /complete: 200 created, 0 left with another value, 2300 the same/,
+      /complete: 200 created, 0 skipped with a different value, 2300 already identical/,
     );
     expect(audit.at(-1)?.result).toBe('succeeded');
   });
@@ -362,7 +364,7 @@ describe('leases and locks', () => {
   it('predicts who gets the lock, and revokes only on confirmation', async () => {
     const order = { clusterId, lease: id(19), confirmLease: id(19), why: null };
     const { revocation } = await here.leases.get({ ...now, lease: id(19) });
-    expect(revocation.runs).toContain(`The lock jobs/nightly goes to lease ${id(17)}.`);
+    expect(revocation.runs).toContain(`The lock jobs/nightly passes to lease ${id(17)}.`);
     await expect(here.leases.revoke({ ...order, confirmLease: id(17) })).rejects.toMatchObject({
       failure: { kind: 'notConfirmed' },
     });

@@ -92,8 +92,8 @@ export async function revokeLease(
   if (confirmLease !== lease)
     throw new FailureError({
       kind: 'notConfirmed',
-      message: `To revoke lease ${lease}, confirm by repeating its id. Nothing was changed.`,
-      nextStep: 'Type the id as it is shown.',
+      message: `To revoke lease ${lease}, confirm by typing its ID. Nothing was changed.`,
+      nextStep: 'Type the ID as it is shown.',
     });
   const { found, locks } = await getLease(parts, { clusterId, lease, asKnownBy: null });
   if (found === null) throw ended(lease);
@@ -101,7 +101,7 @@ export async function revokeLease(
   const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
   let revision = 0;
   await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
-    const check = 'Once a majority works, check whether the lease is still there. Revoking it again is safe.';
+    const check = 'Once the cluster has a quorum, check whether the lease still exists. Revoking it again is safe.';
     const { value, isRepeated } = await askNodes({ ...nodes, mayChange: true, check }, (client) =>
       revoke(client, lease),
     );
@@ -126,28 +126,28 @@ async function revoke(client: EtcdClient, lease: string): Promise<{ revision: nu
 }
 
 function ended(lease: string): FailureError {
-  const message = `There is no lease ${lease}. It may have ended. Nothing was changed.`;
+  const message = `There is no lease ${lease}. It may have expired or been revoked. Nothing was changed.`;
   return new FailureError({ kind: 'notFound', message, nextStep: 'Choose a lease from the list.' });
 }
 
 function revocationOf({ lease, keyCount, grantedSeconds }: ListedLease, locks: readonly ListedLock[], more: number) {
   const effectOn = ({ name, kind, holder, waiting, queue: [next] }: ListedLock) => {
-    if (holder.lease !== lease) return `It leaves the queue of the ${kind} ${name}.`;
-    if (next === undefined && waiting > 0) return `The ${kind} ${name} goes to the next in its queue.`;
+    if (holder.lease !== lease) return `The lease leaves the queue of the ${kind} ${name}.`;
+    if (next === undefined && waiting > 0) return `The ${kind} ${name} passes to the next waiter in its queue.`;
     if (next === undefined)
       return kind === 'lock' ? `The lock ${name} becomes free.` : `The election ${name} has no leader.`;
-    return `The ${kind} ${name} goes to ${next.value === '' ? '' : `${next.value}, `}lease ${next.lease}.`;
+    return `The ${kind} ${name} passes to ${next.value === '' ? '' : `${next.value}, `}lease ${next.lease}.`;
   };
   // Clients renew after a third of the time.
   const noticed = formatDuration(Math.ceil(grantedSeconds / 3) * 1000);
-  const goesOn = `The holder is not stopped. It finds out at its next renewal, usually within ${noticed}, and may go on working beside the next holder. If it still runs, stop it first.`;
+  const goesOn = `The holder is not stopped. It finds out at its next renewal, usually within ${noticed}, and may keep working at the same time as the next holder. If it is still running, stop it first.`;
   return {
     runs: [
       keyCount === 0
-        ? 'The lease ends. It has no keys.'
-        : `The lease ends, which deletes its ${counted(keyCount, 'key')}.`,
+        ? 'The lease is revoked. It has no keys.'
+        : `The lease is revoked, which deletes its ${counted(keyCount, 'key')}.`,
       ...locks.map(effectOn),
-      ...(more > 0 ? [`It gives up its place in ${more} more locks or elections.`] : []),
+      ...(more > 0 ? [`The lease loses its place in ${more} more locks or elections.`] : []),
     ],
     warnings: locks.some(({ holder }) => holder.lease === lease) ? [goesOn] : [],
   };

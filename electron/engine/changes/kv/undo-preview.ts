@@ -63,7 +63,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
       throw new FailureError({
         kind: 'badInput',
         message: `A preview at revision ${seen} cannot have shown revision ${last}.`,
-        nextStep: 'Give the revision that the earlier preview named, or none.',
+        nextStep: 'Specify the revision shown in the earlier preview, or omit it.',
       });
     const only = onlyRevision(spans);
     const change = only === null ? null : await changeAt(client, only, { ...keys, serializable: false });
@@ -90,13 +90,13 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
       ...(total > 0 ? weaknesses : []),
       total === 0 &&
         tallies.writtenSince.count > 0 &&
-        'To take those keys back, undo their latest change, or undo their prefix to a time.',
+        'To revert those keys, undo their latest change, or undo all changes to their prefix since a given time.',
       tallies.tooLarge.count > 0 &&
         `To write large keys too, raise the setting “${settingTexts.maxRequestBytes.label}”, apply it, and undo again.`,
-      hasUnrecorded && 'Some changes since then have no recorded author, and are not taken back.',
+      hasUnrecorded && 'Some changes since then have no recorded author, and are not reverted.',
       bytes >= MUCH_BYTES && `This writes ${formatBytes(bytes)}, which count towards the quota.`,
       covered !== undefined &&
-        `An undo ran after that time: “${covered.title}”. If it wrote these keys, that is taken back too.`,
+        `An undo ran after that time: “${covered.title}”. If it wrote these keys, those writes are reverted too.`,
     ].filter((warning) => warning !== false),
     plan: {
       title,
@@ -139,8 +139,8 @@ async function spansSince(
     if (picked.length > MAX_PICKED)
       throw new FailureError({
         kind: 'refused',
-        message: `More than ${MAX_PICKED.toLocaleString('en-US')} changes match, which is too many to pick one by one.`,
-        nextStep: 'Undo longer prefixes one after the other, or all changes of this prefix, whoever made them.',
+        message: `More than ${MAX_PICKED.toLocaleString('en-US')} changes match, which is too many to select individually.`,
+        nextStep: 'Undo longer prefixes one at a time, or undo all changes to this prefix regardless of author.',
       });
     hasUnrecorded ||= page.hasUnrecorded;
     upTo = page.next;
@@ -161,8 +161,8 @@ async function weaknessesOf(client: EtcdClient, asked: string): Promise<string[]
     return names.length === 0 ? [] : [weaker(names)];
   } catch (error) {
     if (!isUnknownMethod(error)) throw error;
-    const leases = 'Its counts include keys with a live lease. The undo leaves those alone, and lists them at the end.';
-    return [weaker([asked]), `${asked} made this preview. ${leases}`];
+    const leases = 'Its counts include keys with a live lease. The undo skips those keys, and lists them at the end.';
+    return [weaker([asked]), `${asked} produced this preview. ${leases}`];
   }
 }
 
@@ -195,7 +195,7 @@ function titleOf({ target, prefix, match = [] }: UndoQuestion): string {
   const patterns = match.slice(0, TITLED_PATTERNS).join(' or ') + (match.length > TITLED_PATTERNS ? ' or others' : '');
   const keys = match.length === 0 ? prefix : `${prefix || 'keys'} matching ${patterns}`;
   if (target.kind === 'since') {
-    const what = `the ${target.onlyDeletions ? 'deletions' : 'changes'} of ${keys || 'all keys'}`;
+    const what = `the ${target.onlyDeletions ? 'deletions of' : 'changes to'} ${keys || 'all keys'}`;
     return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} since ${formatZonedTime(target.atUnixMs)}`;
   }
   const { spans } = target;
@@ -205,7 +205,7 @@ function titleOf({ target, prefix, match = [] }: UndoQuestion): string {
 
 function runsOf({ returns, changes, goes }: UndoTallies): string[] {
   return [
-    returns.count > 0 && `Bring back ${keyCount(returns.count)} (${examplesOf(returns)}).`,
+    returns.count > 0 && `Recreate ${keyCount(returns.count)} (${examplesOf(returns)}).`,
     changes.count > 0 && `Write the earlier value of ${keyCount(changes.count)} (${examplesOf(changes)}).`,
     goes.count > 0 && `Delete ${keyCount(goes.count)} that did not exist before (${examplesOf(goes)}).`,
   ].filter((line) => line !== false);

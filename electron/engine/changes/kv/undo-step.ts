@@ -23,7 +23,7 @@ type Answer = InspectionAnswer<'Undo'>;
 
 /** Holds a few thousand small keys, which then return at one revision. Later steps fit the line. */
 const FIRST_PAGE_BYTES = 384 * 1024;
-const AGAIN = 'run the same undo again. It writes only what is left.';
+const AGAIN = 'run the same undo again. It writes only the remaining keys.';
 
 export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): Promise<UndoProgress> {
   const { plan, why } = step;
@@ -108,10 +108,10 @@ function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress)
   if (next !== null)
     return `The undo has written ${Math.min(written, total).toLocaleString('en-US')} of ${keyCount(total)}.`;
   const parts = [
-    [tallies.returns.count, 'brought back'],
-    [tallies.changes.count, 'changed back'],
+    [tallies.returns.count, 'recreated'],
+    [tallies.changes.count, 'reverted'],
     [tallies.goes.count, 'deleted'],
-    [keysLeft(tallies), 'left alone'],
+    [keysLeft(tallies), 'skipped'],
   ] as const;
   const said = parts.filter(([count]) => count > 0).map(([count, what]) => `${keyCount(count)} ${what}`);
   return `The undo is complete: ${said.join(', ') || 'no key needed a write'}.`;
@@ -121,15 +121,15 @@ function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress)
 function causeOf(error: unknown, cluster: string): FailureFacts {
   const { kind, message, nextStep, remedies } = failureOf(error);
   if (kind === 'noAnswer' || kind === 'changeUnknown') {
-    const open = kind === 'changeUnknown' ? ' One more transaction may have been made.' : '';
-    const said = `Then no majority of the nodes answered.${open}`;
-    return { kind, message: said, nextStep: `Once a majority works, ${AGAIN}`, remedies };
+    const open = kind === 'changeUnknown' ? ' One more transaction may have been committed.' : '';
+    const said = `Then no majority of the nodes responded.${open}`;
+    return { kind, message: said, nextStep: `Once the cluster has a quorum, ${AGAIN}`, remedies };
   }
   const refusal = error instanceof Error && error.cause instanceof EtcdCallError ? error.cause.refusal : null;
   if (refusal === 'compacted')
     return {
       kind,
-      message: 'Then the history was compacted, and no longer has the earlier values of the rest.',
+      message: 'Then the history was compacted, and no longer has the earlier values of the remaining keys.',
       nextStep: 'Restore a backup from before the change as a new cluster, and copy the remaining keys from it.',
       remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
     };
@@ -143,8 +143,8 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
   if (refusal === 'noSpace')
     return {
       kind,
-      message: `Then ${cluster} had no more space: ${message}`,
-      nextStep: `Do not compact: that would drop the values that the undo needs. Raise the quota, or make the room that the status asks for. Then ${AGAIN}`,
+      message: `Then ${cluster} ran out of space: ${message}`,
+      nextStep: `Do not compact: that would drop the values that the undo needs. Raise the quota, or free up space as described in the status. Then ${AGAIN}`,
       remedies: [{ kind: 'raiseQuota', cluster }, ...(remedies ?? [])],
     };
   return { kind, message: `Then it failed: ${message}`, nextStep, remedies };

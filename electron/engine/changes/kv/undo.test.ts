@@ -70,7 +70,7 @@ describe('an undo of one revision', () => {
     const { revisions, outcome } = await run(store, shown.plan);
     expect(store.content()).toEqual({ ...before, 'c/00007': 'later' });
     expect(revisions).toEqual([[revision + 2, revision + 2]]);
-    expect(outcome).toBe('The undo is complete: 2,999 keys brought back, 1 key left alone.');
+    expect(outcome).toBe('The undo is complete: 2,999 keys recreated, 1 key skipped.');
     expect(store.audit.at(-1)).toMatchObject({ kind: 'keysUndo', why: 'ticket 7', result: 'succeeded' });
     expect((await preview(store, revision)).plan.total).toBe(0);
   });

@@ -68,6 +68,6 @@ function shortened(texts: readonly string[], { head, tail }: { head: number; tai
   const same = (part: readonly string[]) => part.map((text): Line => ({ kind: 'same', text }));
   const leftOut = texts.length - head - tail;
   if (leftOut <= 1) return same(texts);
-  const gap: Line = { kind: 'gap', text: `${leftOut} lines are the same` };
+  const gap: Line = { kind: 'gap', text: `${leftOut} unchanged lines` };
   return [...same(texts.slice(0, head)), gap, ...same(texts.slice(texts.length - tail))];
 }

@@ -8,7 +8,7 @@ describe('the account of the loss', () => {
     const facts = factsOf([{}, null, null]);
     expect(said(facts)).toEqual([
       'Certainly chosen: Everything up to slot 100. It is kept.',
-      'Perhaps acknowledged: 2 later slots were accepted and may have been acknowledged. They are kept.',
+      'Possibly acknowledged: 2 later slots were accepted and may have been acknowledged. They are kept.',
       expect.stringMatching(/^Unknown: Everything after 2023-11-14T22:12:20Z \(60 s ago\)/),
     ]);
     expect(previewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);

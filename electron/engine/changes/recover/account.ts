@@ -33,7 +33,7 @@ export function accountOf(facts: Facts): LossAccount {
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Given up';
   const entries = [
     entry('Certainly chosen', sayChosen(facts)),
-    entry('Perhaps acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),
+    entry('Possibly acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),
     ...(figures.lostSlots > 0 ? [entry(lostLabel, sayLost(figures, upTo, unread))] : []),
     entry('Unknown', plan.isOneSide ? OTHER_SIDE : sayUnknown(figures, facts.status.nowUnixMs)),
   ];
@@ -72,7 +72,7 @@ function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts):
 }
 
 function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
-  if (chosenUpTo === 0) return 'The disks that were read have nothing.';
+  if (chosenUpTo === 0) return 'The disks that were read contain no data.';
   const there = status.members.find(({ sample }) => sample?.appliedUpTo === chosenUpTo)?.sample;
   const content = there && !isOneSide ? ` (revision ${there.revision}, ${counted(there.keys, 'key')})` : '';
   return `Everything up to slot ${chosenUpTo}${content}. It is kept.`;
@@ -91,11 +91,11 @@ function sayLost({ lostSlots }: Figures, upTo: number, unread: readonly string[]
 }
 
 function sayUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
-  if (isComplete) return 'Nothing: the disks that were read are a quorum, so no acknowledged write is lost.';
+  if (isComplete) return 'Nothing: the disks that were read form a quorum, so no acknowledged write is lost.';
   if (knownUntilUnixMs === null)
-    return 'Whatever the other nodes acknowledged after that is lost, and it may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
+    return 'Any writes that the other nodes acknowledged after that are lost, and they may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
   const ago = formatDuration(Math.max(1000, roughly(nowUnixMs - knownUntilUnixMs)));
-  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later ones that reached only the other nodes are lost.`;
+  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later writes that reached only the other nodes are lost.`;
 }
 
 function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
@@ -113,7 +113,7 @@ function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
 
 function sayValue(value: ShownValue): string {
   if (value.kind === 'noOp') return 'no-op';
-  if (value.kind === 'stopEntry') return 'a change of the members, which the recovery replaces';
+  if (value.kind === 'stopEntry') return 'a membership change, which the recovery replaces';
   if (value.kind === 'unreadable') return 'unreadable';
   const operations = value.operations.map(({ operation }) => sayOperation(operation)).join(', ');
   return value.condition === null ? operations : `transaction: ${operations}`;

@@ -24,7 +24,7 @@ it('does not hold for a restore or a change without data, nor theirs for a recov
   const restore = fromRestoreConsent('c', { generation: 2, source: 'a', nodeIds: [], away: ['db3'], continues: false });
   for (const other of [restore, { ...recovery, data: undefined }])
     for (const change of [dataChangedSince(recovery, other), dataChangedSince(other, recovery)])
-      expect(change).toBe('the consent is for another kind of change');
+      expect(change).toBe('the confirmation is for another kind of change');
 });
 
 it('comes back from the engine as it was sent', () => {
@@ -37,14 +37,14 @@ it('holds while the loss is no greater', () => {
 });
 
 it.each([
-  [{ away: [] }, 'db3 answers again'],
-  [{ away: ['db2', 'db3'] }, 'db2 no longer answers'],
-  [{ generation: 1 }, 'of generation 1, not 2'],
+  [{ away: [] }, 'db3 is responding again'],
+  [{ away: ['db2', 'db3'] }, 'db2 no longer responds'],
+  [{ generation: 1 }, 'from generation 1, not 2'],
   [{ keptUpTo: 79 }, 'reach slot 79, not 80'],
   [{ lostSlots: 4 }, '4 slots are lost, not 3'],
-  [{ isComplete: false }, 'no longer a quorum'],
-  [{ unused: [2] }, 'other logs are known to differ'],
-  [{ continues: true }, 'another recovery has begun'],
+  [{ isComplete: false }, 'no longer form a quorum'],
+  [{ unused: [2] }, 'logs that are known to differ has changed'],
+  [{ continues: true }, 'another recovery has started'],
 ])('ends with %j', (change, words) => {
   expect(said(change)).toContain(words);
 });

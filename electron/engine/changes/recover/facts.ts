@@ -56,7 +56,7 @@ export async function findFacts(parts: ClusterContext, cluster: StoredCluster, l
 export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: StoredCluster }) {
   const [keys, cluster] = [at.parts.keysOf(at.cluster.clusterId), at.cluster.name];
   if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
-  const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
+  const text = `This console has no CA for ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
   throw refusedBy({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
 }
 

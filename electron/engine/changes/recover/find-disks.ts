@@ -48,7 +48,7 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
       return notRead(parts, member, {
         kind: 'unreadable',
-        text: `there is no folder ${dataFolder}: mount its disk, or make the folder`,
+        text: `there is no directory ${dataFolder}: mount its disk, or create the directory`,
       });
     const disks: FolderDisk[] = [];
     for (const path of paths) {

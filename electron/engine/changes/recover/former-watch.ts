@@ -63,7 +63,7 @@ export class FormerWatch {
     if (!isUnproven(cluster) || generation !== generationOf(cluster) || conflictOf(operations, { cluster })) return;
     seeds
       .planted(cluster.clusterId, { isEverywhere: false })
-      .catch((err: unknown) => log.warn({ err }, 'it was not noted that the generation has served'));
+      .catch((err: unknown) => log.warn({ err }, 'could not record that the generation has served clients'));
   }
 
   #servedOf(cluster: StoredCluster): number {
@@ -92,12 +92,12 @@ export class FormerWatch {
     const about = { clusterId, hostId, nodeId, subject };
     try {
       const done = await standDown(this.#parts, outdated, { signal: this.#closed.signal });
-      const text = `was stopped for good: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
+      const text = `was permanently stopped: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
       if (done === 'stopped') store.appendEvent({ ...about, level: 'warn', text });
       if (done === 'rival' && !former?.isRival) store.appendEvent({ ...about, level: 'bad', text: sayRival(name) });
     } catch (error) {
       // The status tells of it for as long as it lasts.
-      log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stood down yet');
+      log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stopped yet');
     }
   }
 }

@@ -31,7 +31,7 @@ export async function refuseReturned(
   if (signs.length === 0) return;
   throw new FailureError({
     kind: 'consentOutdated',
-    message: `The recovery was accepted without ${listed(lost.map(({ name }) => name)) || 'a quorum'}, but ${listed(signs)}. ${isBegun ? 'The recovered data has taken no write.' : 'No data was touched.'}`,
+    message: `The recovery was accepted without ${listed(lost.map(({ name }) => name)) || 'a quorum'}, but ${listed(signs)}. ${isBegun ? 'The recovered data has received no writes.' : 'No data was changed.'}`,
     ...asNextStep(isBegun ? abandonRecovery(cluster.name) : lookAgain(cluster.name)),
   });
 }
@@ -58,7 +58,7 @@ async function signsOfLife(
   signal.throwIfAborted();
   const back = lost.filter((_, at) => connections[at]?.status === 'fulfilled');
   return [
-    ...back.map(({ hostId }) => `${hosts.get(hostId).name} answers again`),
+    ...back.map(({ hostId }) => `${hosts.get(hostId).name} is responding again`),
     ...serving.map((node) => `${node} serves clients`),
   ];
 }

@@ -74,9 +74,9 @@ export function beginningSteps(
     leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
   });
   const rescue = (member: StoredMember): ClusterStep => ({
-    title: 'Save what only a running node has',
+    title: 'Save the data that exists only in memory',
     risk: 'none',
-    says: `Save the state of ${member.name}, whose memory has more than the disks.`,
+    says: `Save the state of ${member.name}, which has data in memory that is not on any disk.`,
     run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member, acceptLoss)),
   });
   const { steps, rollout } = workOn(survivors, [
@@ -92,22 +92,22 @@ export function beginningSteps(
       run: async (work) => setRemains(await readAgain(work, facts, isAllSaved)),
     },
     {
-      title: 'Make the seed from the disks',
+      title: 'Create the initial snapshot from the disks',
       rows: [BUILD],
       risk: 'none',
       async run(work) {
         const salvaged = await buildSeed(work, remains());
         next = { nodeIds, isComplete: remains().plan.isComplete, ...seedOf(salvaged, facts) };
         setKept(
-          ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and goes on from revision ${next.revision}.`,
+          ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and continues from revision ${next.revision}.`,
         );
       },
     },
     begin,
     ...startGeneration({
-      setAside: 'Set the present data aside on the hosts. Nothing is deleted.',
+      setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
       start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
-      serve: `The revision rises by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers read again. ${facts.plan.isComplete ? 'Leases begin their time again.' : LEASES_END}`,
+      serve: `The revision increases by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${facts.plan.isComplete ? 'Lease TTLs restart.' : LEASES_END}`,
     }),
     ...lastSteps(generationOf(cluster)),
   ]);
@@ -116,7 +116,7 @@ export function beginningSteps(
 
 export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, where that is not done yet.`;
+  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
   const { steps, rollout } = workOn(members, [...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)]);
   return { steps, outcome: () => outcomeOf(rollout(), '') };
 }
@@ -138,7 +138,7 @@ function workOn(survivors: readonly FoundNode[], steps: readonly RolloutStep[]) 
 /** `replaced`: the number of the generation that was recovered from. */
 function lastSteps(replaced: number): ClusterStep[] {
   return [
-    { title: 'Stop the former members whose hosts answer', risk: 'changesHost', run: stopFormer },
+    { title: 'Stop the former members whose hosts respond', risk: 'changesHost', run: stopFormer },
     markAs('provisioned'),
     {
       title: "Delete the copy of a node's memory",
@@ -166,7 +166,7 @@ async function rescueMemory({ parts, cluster, run }: ClusterWork, toRescue: Stor
           {
             kind: 'lossNotAccepted',
             message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
-            nextStep: `Mend that, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and go on with the disks alone.`,
+            nextStep: `Fix the problem, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and continue with only the data on disk.`,
           },
           { cause },
         );
@@ -234,7 +234,7 @@ async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterWo
       standDown(parts, { cluster, member, generation: generationOf(cluster) }, { signal: run.signal, log }).then(
         (done): StepResult =>
           done === 'stopped'
-            ? { state: 'succeeded', detail: `${member.name} is stopped for good` }
+            ? { state: 'succeeded', detail: `${member.name} is permanently stopped` }
             : { state: 'skipped', detail: `${member.name} ${sayRival(cluster.name)}` },
         (error: unknown): StepResult => ({ state: 'skipped', detail: failureOf(error).message }),
       ),
@@ -254,9 +254,9 @@ function outcomeOf(rollout: Rollout, kept: string): string {
   const former =
     unreached.length === 0
       ? ''
-      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says "stopped for good".`;
+      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: block client access there until the status shows "permanently stopped".`;
   if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = listed(hosts.map(({ desired }) => desired.member.name));
-  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
+  return `${name} is serving again on ${nodes}, ${sayKeptAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
 }

@@ -20,16 +20,14 @@ import { seedOf } from './recovery-steps.ts';
 describe('the preview of a recovery', () => {
   it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
     const warnings = (facts: RecoveryFacts) => previewOf(facts).warnings.join(' ');
-    expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stands down by itself/);
-    expect(warnings(factsOf([{}, {}, null]))).toMatch(/can answer serializable reads/);
-    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(
-      /does not stand down by itself/,
-    );
+    expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stops automatically/);
+    expect(warnings(factsOf([{}, {}, null]))).toMatch(/can serve serializable reads/);
+    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(/does not stop automatically/);
   });
 
   it('says that leases end, unless no write is lost', () => {
-    expect(previewOf(factsOf([{}, null, null])).runs.join()).toContain('No lease from before can be renewed');
-    expect(previewOf(factsOf([{}, {}, null])).runs.join()).toContain('Leases begin their time again');
+    expect(previewOf(factsOf([{}, null, null])).runs.join()).toContain('Existing leases cannot be renewed');
+    expect(previewOf(factsOf([{}, {}, null])).runs.join()).toContain('Lease TTLs restart');
   });
 
   it('reads the disk of a node that is left out', () => {
@@ -46,7 +44,7 @@ describe('the preview of a recovery', () => {
     expect(refusal({})).toBe('');
     expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
     expect(refusal({ isBehind: true })).toMatch(/^Another console/);
-    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can go on/);
+    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered/);
   });
 
   it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
@@ -93,7 +91,7 @@ describe('the preview of a recovery', () => {
       generationIdOf({ ...facts.cluster, generation: { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 } }),
     );
     expect(later).toMatchObject({ refusals: [], losesAll: true, account: { isComplete: false } });
-    expect(later.warnings[0]).toMatch(/^Another console has begun/);
+    expect(later.warnings[0]).toMatch(/^Another console has started/);
     expect(fencedFor(generationIdOf(facts.cluster))).toMatchObject({ losesAll: false, account: { isComplete: true } });
   });
 
@@ -142,7 +140,7 @@ describe('the verdict on a recovery', () => {
     ['cannot be read: EIO', unreadable],
     ['no data; its disk is read-only', withFirst(two, { isWritable: false, disks: [] })],
     [
-      'no data; its data is half moved',
+      'no data; its data is only partly moved',
       withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
     ],
     ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
@@ -150,14 +148,14 @@ describe('the verdict on a recovery', () => {
     expect(previewOf(facts).nodes).toMatchObject([
       { survives: false, found },
       { survives: true, disk: 'read' },
-      { survives: false, found: 'its host does not answer' },
+      { survives: false, found: 'its host does not respond' },
     ]);
   });
 
   it.each<[string, RecoveryFacts]>([
-    ['would begin empty', factsOf([{ chosen: [] }, null, null])],
-    ['would begin with the data of generation 1', withCluster({ generation })],
-    ['If node-2 and node-3 took writes', { ...alone, isOvertaken: true }],
+    ['would start empty', factsOf([{ chosen: [] }, null, null])],
+    ['would start with the data of generation 1', withCluster({ generation })],
+    ['If node-2 and node-3 accepted writes', { ...alone, isOvertaken: true }],
     ['node-1 cannot be read', unreadable],
     ['node-2 and node-3 will be former members', alone],
     ['whether db3 is dead', unreadable],
@@ -256,7 +254,7 @@ describe('the plan of a recovery', () => {
 
   it('stops if a lost host answers again, even if its node is left out', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
-    expect(callFailure(planOf(back), sent(previewOf(alone).consent))?.message).toContain('host-2 answers again');
+    expect(callFailure(planOf(back), sent(previewOf(alone).consent))?.message).toContain('host-2 is responding again');
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {

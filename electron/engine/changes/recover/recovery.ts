@@ -42,7 +42,7 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       step: 'Read the disks',
       detail({ nodes }) {
         const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
-        return read.length === 0 ? 'none has data' : `of ${listed(read)}`;
+        return read.length === 0 ? 'no disk has data' : `read from ${listed(read)}`;
       },
     },
   },
@@ -109,7 +109,10 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
     kind: 'clusterRecover',
     title: `Recover ${name}`,
     cluster,
-    confirms: { name, refusal: `Recovering ${name} may lose acknowledged writes; its name was not repeated.` },
+    confirms: {
+      name,
+      refusal: `Recovering ${name} may lose acknowledged writes. The cluster name was not entered as confirmation.`,
+    },
     lock: { nodeIds: survivors },
     unfinished: keepsOrder.unfinished,
     touches: keepsOrder.touches,
@@ -127,15 +130,15 @@ function whatIsNotAgreed(
   if (now.length !== new Set(survivors).size || now.some(({ nodeId }) => !survivors.includes(nodeId)))
     return new FailureError({
       kind: 'stale',
-      message: `The nodes that can go on are now ${listed(now.map(({ name }) => name))}, not those of the preview. Nothing was changed.`,
-      nextStep: 'Look at the account of the loss again.',
+      message: `The nodes that can be recovered are now ${listed(now.map(({ name }) => name))}, which differs from the preview. Nothing was changed.`,
+      nextStep: 'Review the data loss report again.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
   if (losesAll && !acceptLoss)
     return new FailureError({
       kind: 'lossNotAccepted',
-      message: `${facts.isOvertaken ? sayOvertaken(facts) : `Nothing is left of the present data of ${cluster}.`} Nothing was changed.`,
-      nextStep: `Bring back a disk that has it, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
+      message: `${facts.isOvertaken ? sayOvertaken(facts) : `Nothing is left of the current data of ${cluster}.`} Nothing was changed.`,
+      nextStep: `Bring back a disk that has the data, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
     });
   return null;
 }

@@ -66,7 +66,7 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
       candidatesOf(parts, cluster).map(async (member) =>
         asks(member)
           ? findNode(parts, member, { ...look, cluster, withSetAside })
-          : notRead(parts, member, { kind: 'away', text: 'no answer' }),
+          : notRead(parts, member, { kind: 'away', text: 'no response' }),
       ),
     );
   let nodes = await search(look.asks, false);

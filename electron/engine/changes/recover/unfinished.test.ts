@@ -109,7 +109,7 @@ describe('a recovery beside an interrupted one', () => {
         cluster: begun as unknown as StoredCluster,
         nodes: nodesIn({ answer: [1, 2, 3], formerUpTo }),
       }).map(textOf);
-    expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes at node-3')]]);
+    expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes on node-3')]]);
   });
 
   it('doubts only those of its nodes that cannot be read', () => {

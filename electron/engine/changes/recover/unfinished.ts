@@ -59,7 +59,7 @@ function returned(facts: Facts): Advice[] {
     unread.length === 0
       ? []
       : [
-          `Abandoning may fail, because no data of ${listed(unread)} was found. Then there is one other way.`,
+          `Abandoning may fail, because no data from ${listed(unread)} was found. In that case, there is one alternative.`,
           withoutMembers(facts),
         ];
   return [joined([sayBack(back), abandonRecovery(name), ...otherwise])];
@@ -73,7 +73,7 @@ function sayBack(back: readonly FoundNode[]): string {
 function withoutMembers({ cluster, nodes }: Facts): Advice {
   const members = nodes.filter(({ member }) => !member.isLeaving).map(({ member }) => member);
   return advice(
-    `Recover again without ${listed(members.map(({ name }) => name))}: that goes on with the data of those that are back.`,
+    `Recover again without ${listed(members.map(({ name }) => name))}: this uses the data of the nodes that are back.`,
     {
       kind: 'continueChange',
       cluster: cluster.name,
@@ -92,7 +92,7 @@ export function laterWrites({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>
   );
   if (further.length === 0) return [];
   const names = listed(further.map(({ member }) => member.name));
-  const text = `The recovered data ends at slot ${seedSlot}, and there are later writes at ${names}. Finishing gives them up.`;
+  const text = `The recovered data ends at slot ${seedSlot}, and there are later writes on ${names}. Finishing the recovery loses these writes.`;
   return [joined([text, abandonRecovery(cluster.name)])];
 }
 
@@ -110,7 +110,7 @@ export function sayOvertaken(facts: Pick<Facts, 'nodes'>): string {
   const unread = unreadMembers(facts);
   const doubt =
     unread.length === 0
-      ? 'It has taken no write.'
-      : `If ${listed(unread)} took writes after it, those are lost: nobody can look there.`;
-  return `This goes on with the data of the nodes that have come back, in place of the interrupted recovery. ${doubt}`;
+      ? 'That recovery has received no writes.'
+      : `If ${listed(unread)} accepted writes after that recovery, those writes are lost: the data there cannot be checked.`;
+  return `This continues with the data of the nodes that have come back, and replaces the interrupted recovery. ${doubt}`;
 }

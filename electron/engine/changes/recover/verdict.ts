@@ -89,7 +89,8 @@ function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
 }
 
 function sayFound({ member, trouble, disks, isWritable }: FoundNode, { cluster, plan }: RecoveryFacts): string {
-  if (trouble !== null) return trouble.kind === 'away' ? 'its host does not answer' : `cannot be read: ${trouble.text}`;
+  if (trouble !== null)
+    return trouble.kind === 'away' ? 'its host does not respond' : `cannot be read: ${trouble.text}`;
   const held = disks.map(({ survey: { generationId, chosenUpTo, accepted, troubles } }) => {
     const { number } = parseGenerationId(generationId ?? '');
     const of = number === generationOf(cluster) ? '' : `generation ${number}, `;
@@ -101,7 +102,7 @@ function sayFound({ member, trouble, disks, isWritable }: FoundNode, { cluster, 
       .filter(({ disk, why }) => why !== 'undecided' && disks.includes(disk))
       .map(({ why }) => `not used: ${sayUnused(why)}`),
     ...(isWritable ? [] : ['its disk is read-only']),
-    ...(member.moving ? ['its data is half moved'] : []),
+    ...(member.moving ? ['its data is only partly moved'] : []),
   ];
   return [...(held.length === 0 ? ['no data'] : held), ...unfit].join('; ');
 }
@@ -113,7 +114,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   if (facts.isBehind) {
     const host = nodes.find(({ trouble }) => trouble === null)?.host;
     return [
-      advice(`Another console has recovered or restored ${name}. Take it over again.`, { kind: 'adoptCluster', host }),
+      advice(`Another console has recovered or restored ${name}. Adopt it again.`, { kind: 'adoptCluster', host }),
     ];
   }
   if (isServing(status) === true) {
@@ -132,7 +133,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   if (signs.length > 0)
     return [
       advice(
-        `The majority of ${name} is not lost, although this console does not reach it: ${listed(signs)}. A recovery would make a second cluster beside it. Mend the way to the hosts.`,
+        `The majority of ${name} is not lost, although this console cannot reach it: ${listed(signs)}. A recovery would create a second cluster alongside it. Restore connectivity to the hosts.`,
         { kind: 'checkHosts', hosts: nodes.filter(({ trouble }) => trouble !== null).map(({ host }) => host) },
       ),
     ];
@@ -142,7 +143,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   );
   return [
     advice(
-      `No node of ${name} can go on (${why.join('; ')}). Bring back a host with a disk that can be written, or restore a backup as a new cluster.`,
+      `No node of ${name} can be recovered (${why.join('; ')}). Bring back a host with a writable disk, or restore a backup as a new cluster.`,
       { kind: 'restoreBackup' },
     ),
   ];
@@ -155,7 +156,7 @@ function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
   const isParty = ({ disks }: FoundNode) =>
     disks.some((own) => undecided.some(({ disk }) => disk === own || differ(disk, own)));
   const names = listed(nodes.filter(isParty).map(({ member }) => member.name));
-  const text = `The logs of ${names} differ, and no majority has taken a side, so they cannot be combined. Back up each side. Then name the nodes of the side to give up, and only those, with --without: their disks are not used.`;
+  const text = `The logs of ${names} differ, and neither side has a majority, so they cannot be combined. Back up each side. Then choose the side to discard, and specify only its nodes with --without: their disks are not used.`;
   return [advice(text, { kind: 'readRunbook', runbook: 'replicas-differ' })];
 }
 
@@ -167,7 +168,7 @@ function certificateRefusals(facts: RecoveryFacts, survivors: readonly Recovered
   const running = nodes.filter(({ member, trouble }) => trouble?.kind === 'away' && unasked.includes(member.name));
   if (running.length === 0) return refusals;
   const hosts = running.map(({ host }) => host);
-  const text = `The majority of ${cluster.name} may not be lost: the client port on ${listed(hosts)} is open, but shows a certificate that has expired or is not trusted. Clients that are still connected may be served. Mend the way to the hosts, turn them off, or block that port.`;
+  const text = `The majority of ${cluster.name} may not be lost: the client port on ${listed(hosts)} is open, but presents a certificate that has expired or is not trusted. Clients that are still connected may be served. Restore connectivity to the hosts, turn them off, or block that port.`;
   return [...refusals, advice(text, { kind: 'checkHosts', hosts })];
 }
 
@@ -176,14 +177,14 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
 }
 
 function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
-  const text = `Certificates of ${name} have expired, so the recovered nodes would serve nobody. Renew them ${when}, which needs no majority.`;
+  const text = `Certificates of ${name} have expired, so the recovered nodes could not serve any client. Renew them ${when}; renewal does not need a majority.`;
   return advice(text, wayToRenew(name, status.keys));
 }
 
 function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
   const { kind, stage } = unfinishedReseed(cluster) ?? {};
   if (kind === 'recover' || stage !== 'begun' || generation < generationOf(cluster)) return [];
-  const text = `This goes on with the data of the interrupted restore. What the disks have from before it is set aside, and you can go back to it afterwards.`;
+  const text = `This continues with the data of the interrupted restore. The earlier data on the disks is set aside, and you can roll back to it afterwards.`;
   return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
 }
 
@@ -195,17 +196,17 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   const warnings: Advice[] = [];
   if (facts.isOvertaken) warnings.push(sayOvertaken(facts));
   else if (rivalSince(facts) !== null) {
-    const text = `Another console has begun to recover or restore ${name}, and these disks have only the data from before. All writes since would be lost. If a host of its nodes can be reached, take ${name} over from there instead.`;
+    const text = `Another console has started to recover or restore ${name}, and these disks have only the earlier data. All writes since then would be lost. If the host of one of its nodes can be reached, adopt ${name} from that host instead.`;
     warnings.push(advice(text, { kind: 'adoptCluster' }));
   } else if (losesAll) {
     const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
     const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
-    const text = `Nothing is left of the present data, so ${name} would begin ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, take it over from there instead.`;
+    const text = `Nothing is left of the current data, so ${name} would start ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, adopt it from those hosts instead.`;
     warnings.push(advice(text, { kind: 'restoreInPlace', cluster: name }));
   }
   if (unread.length > 0)
     warnings.push(
-      `The data of ${listed(unread)} cannot be read, and may have later writes. If you can mend that, do so first.`,
+      `The data of ${listed(unread)} cannot be read, and may have later writes. If you can repair that, do so first.`,
     );
   for (const { member, disks } of nodes) {
     const why = plan.unused.find(({ disk }) => disks.includes(disk))?.why;
@@ -235,7 +236,7 @@ function formerWarnings(
   if (former.length === 0) return [];
   const names = listed(former.map(({ name }) => name));
   const warnings: Advice[] = [
-    `${names} will be ${former.length === 1 ? 'a former member' : 'former members'}: refused by the recovered nodes, and stopped for good once those have served and this console reaches ${former.length === 1 ? 'its host' : 'their hosts'}. The data there is kept.`,
+    `${names} will be ${former.length === 1 ? 'a former member' : 'former members'}: rejected by the recovered nodes, and permanently stopped once the recovered nodes have served clients and this console reaches ${former.length === 1 ? 'its host' : 'their hosts'}. The data there is kept.`,
   ];
   const away = former.filter(({ disk }) => disk === 'away');
   if (away.length === 0) return warnings;
@@ -244,14 +245,14 @@ function formerWarnings(
   const can =
     isBegun || away.length >= status.quorumSize
       ? 'can form a quorum and acknowledge writes that the recovered cluster never gets, and grant the same locks a second time'
-      : 'can answer serializable reads from the old data';
+      : 'can serve serializable reads from the old data';
   const learns =
     cluster.releaseVersion === releaseVersion && !isBegun
-      ? 'A former member also stands down by itself when it reaches a recovered node.'
-      : 'A former member that runs an earlier release does not stand down by itself: only a console stops it.';
+      ? 'A former member also stops automatically when it reaches a recovered node.'
+      : 'A former member that runs an earlier release does not stop automatically: only a console can stop it.';
   return [
     ...warnings,
-    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. As long as nobody reaches ${away.length === 1 ? 'it' : 'them'}, ${its} ${can}. Make sure that ${hosts} ${is} off, or that no client reaches ${away.length === 1 ? 'it' : 'them'}. ${learns}`,
+    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. Until ${away.length === 1 ? 'it' : 'they'} can be reached, ${its} ${can}. Make sure that ${hosts} ${is} powered off, or that no client can reach ${away.length === 1 ? 'it' : 'them'}. ${learns}`,
   ];
 }
 
@@ -259,7 +260,7 @@ function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: re
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const warnings = settingLosses(cluster);
   if (unmanaged.length > 0)
-    warnings.push(`No console has installed ${listed(unmanaged)}: stop that by hand. Its disk is not read.`);
+    warnings.push(`No console has installed ${listed(unmanaged)}: stop each such node manually. Its disk is not read.`);
   if (cluster.releaseVersion !== releaseVersion)
     warnings.push(`The nodes are also upgraded, from ${cluster.releaseVersion} to ${releaseVersion}.`);
   if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);

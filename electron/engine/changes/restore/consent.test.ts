@@ -101,15 +101,15 @@ describe('the consent to a restore', () => {
   it('lets only the accepted nodes keep the old data, and never a quorum', () => {
     const now = { away: ['db3'], stopped: [1, 2], voters: [1, 2, 3], quorumSize: 2 };
     expect(whoKeepsOldData(given, now)).toBeNull();
-    expect(whoKeepsOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not answer');
+    expect(whoKeepsOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not respond');
     expect(whoKeepsOldData(given, { ...now, voters: [1, 2, 3, 4, 5], quorumSize: 3 })).toMatch(/^3 voters cannot/);
   });
 
   it.each([
     [{ generation: 2 }, 'another restore or recovery'],
-    [{ source: 'b' }, 'other data'],
+    [{ source: 'b' }, 'data to restore has changed'],
     [{ nodeIds: ['n-1', 'n-4'] }, 'members'],
-    [{ away: ['db2'] }, 'db2 does not answer'],
+    [{ away: ['db2'] }, 'db2 does not respond'],
     [{ continues: true }, 'interrupted restore'],
   ])('ends with %j', (change, said) => {
     expect(restoreChangedSince(accepted, { ...accepted, ...change })).toContain(said);

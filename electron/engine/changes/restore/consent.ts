@@ -46,6 +46,6 @@ export function whoKeepsOldData(
 ): string | null {
   const left = voters.filter((voter) => !stopped.includes(voter)).length;
   const quorum =
-    left < quorumSize ? null : `${counted(left, 'voter')} cannot be stopped, and would go on with the old data`;
+    left < quorumSize ? null : `${counted(left, 'voter')} cannot be stopped, and would keep running with the old data`;
   return dataChangedSince(accepted, { ...accepted, data: { ...accepted.data, away: [...away] } }) ?? quorum;
 }

@@ -43,7 +43,7 @@ it('deletes only at the members that have a copy, and says what is left', async 
   vi.mocked(deleteCopies).mockResolvedValue();
   await plan.steps[0]?.run(work);
   expect(vi.mocked(deleteCopies).mock.calls.map(([, { name }]) => name)).toEqual(['node-1']);
-  expect(await plan.outcome(work)).toMatch(/deleted: 2(\.0)? KiB\. db3 did not answer.* are removed: node-2\.$/);
+  expect(await plan.outcome(work)).toMatch(/deleted: 2(\.0)? KiB\. db3 did not respond.* are removed: node-2\.$/);
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });
 

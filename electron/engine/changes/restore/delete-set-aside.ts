@@ -60,14 +60,14 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
       refusals: facts.inTheWay ? [facts.inTheWay] : unseen.length === 0 ? [] : [notShown(cluster, unseen)],
       steps: [deletion],
       outcome: () =>
-        `The data that was set aside in ${cluster.name} is deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,
+        `The data that was set aside in ${cluster.name} was deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,
     };
   },
 };
 
 function headOf(cluster: StoredCluster) {
   const { name } = cluster;
-  const refusal = `The name of ${name} was not repeated, and this deletes the data that was set aside. Nothing was changed.`;
+  const refusal = `This deletes the data that was set aside in ${name}, and the cluster name was not entered as confirmation. Nothing was changed.`;
   const title = `Delete the data that was set aside in ${name}`;
   const confirms = { name, refusal };
   return { kind: 'setAsideDelete', title, cluster, confirms, touches: { changes: [] }, lock: 'majority' } as const;
@@ -77,7 +77,7 @@ function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureEr
   return new FailureError({
     kind: 'consentOutdated',
     message: `Generation ${listed(unseen)} of ${name} is set aside too, and was not shown. Nothing was deleted.`,
-    ...asNextStep(advice('Look at the list again.', { kind: 'showSetAside', cluster: name })),
+    ...asNextStep(advice('Check the list again.', { kind: 'showSetAside', cluster: name })),
   });
 }
 
@@ -86,7 +86,7 @@ function sayLeft({ generations, unknownOn }: SetAside): string {
     generations.flatMap((one) => one.copies.flatMap(({ isFormer, node }) => (isFormer ? node : []))),
   );
   return [
-    unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer, and may still have some.`,
-    former.size === 0 ? '' : ` Former members keep theirs until they are removed: ${listed([...former])}.`,
+    unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond, and may still have data set aside.`,
+    former.size === 0 ? '' : ` Former members keep their data until they are removed: ${listed([...former])}.`,
   ].join('');
 }

@@ -29,7 +29,7 @@ export async function fromBackupOrOrder(
   const ordered: Source = {
     command: (revisionBump) => ({ ...command, revisionBump }),
     ...namesOf(command, cluster),
-    about: `The hosts have the ${command.revision === undefined ? 'backup' : 'data'} as it was when the restore began.`,
+    about: `The hosts have the ${command.revision === undefined ? 'backup' : 'data'} as it was when the restore started.`,
     ageMs: null,
     backup: null,
     warnings: [],
@@ -62,7 +62,7 @@ async function fromBackup(
   return {
     command: (revisionBump) => ({ kind: 'restore', ...ordered, sha256: backup.snapshotSha256, revisionBump }),
     ...namesOf(ordered, cluster),
-    about: moment === null ? about : `This goes back ${age}. ${moment}`,
+    about: moment === null ? about : `This rolls the data back by ${age}. ${moment}`,
     ageMs,
     backup,
     warnings: doubtsAbout(backup, cluster),
@@ -94,7 +94,7 @@ function doubtsAbout(backup: BackupContent, { clusterId, name }: StoredCluster):
   const doubts: Advice[] = [...(('replayed' in backup && backup.replayed?.doubts) || [])];
   if ('clusterId' in backup && backup.clusterId !== clusterId)
     doubts.push(
-      `The backup is of another cluster: ${backup.clusterName} (${backup.clusterId}), not ${name} (${clusterId}).`,
+      `The backup is from another cluster: ${backup.clusterName} (${backup.clusterId}), not ${name} (${clusterId}).`,
     );
   return doubts;
 }

@@ -32,9 +32,9 @@ export async function fromSetAside(
   const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roughly(ageMs)))} ago`;
   return {
     command: (revisionBump) => ({ kind: 'undoRestore', generation, revisionBump }),
-    title: `Go back to generation ${generation} of ${cluster.name}`,
+    title: `Roll back to generation ${generation} of ${cluster.name}`,
     name: `the data of generation ${generation}`,
-    about: `Generation ${generation} was set aside${since}, on ${listed(copies.map(({ host }) => host))}. What was written since is not in it.`,
+    about: `Generation ${generation} was set aside${since}, on ${listed(copies.map(({ host }) => host))}. It does not include later writes.`,
     ageMs,
     backup: null,
     warnings: [
@@ -72,8 +72,8 @@ export async function planOfSetAside(
   return {
     plan,
     doubts: [
-      ...(away.length === 0 ? [] : [`${listed(away)} did not answer, and may have later writes.`]),
-      ...(unused.size === 0 ? [] : [`The log of ${listed([...unused])} differs, and is not in it.`]),
+      ...(away.length === 0 ? [] : [`${listed(away)} did not respond, and may have later writes.`]),
+      ...(unused.size === 0 ? [] : [`The log of ${listed([...unused])} differs, and is not included.`]),
     ],
     nodeName: found.copies.findLast((copy) => !unused.has(copy.node))?.node ?? '',
     untilUnixMs: found.untilUnixMs,
@@ -93,8 +93,8 @@ function oneSideOf(
   const nodes = disks.flatMap((disk) => nodeNameOf(disk) ?? []);
   throw new FailureError({
     kind: 'nothingSetAside',
-    message: `The logs of generation ${generation} of ${name} differ, and no majority had taken a side, so they cannot be combined. Nothing was changed.`,
-    nextStep: `Back up that generation as one node knew it (${listed(nodes)}), and restore the side to keep.`,
+    message: `The logs of generation ${generation} of ${name} differ, and neither side had a majority, so they cannot be combined. Nothing was changed.`,
+    nextStep: `Back up that generation from a single node (${listed(nodes)}), and restore the side to keep.`,
     remedies: [
       ...nodes.map((node) => ({ kind: 'backUpFromNode', cluster: name, node, generation }) as const),
       { kind: 'readRunbook', runbook: 'replicas-differ' },
@@ -140,8 +140,8 @@ function refuseGaps(
   if (plan.upTo > 0 && plan.upTo >= plan.knownUpTo) return;
   throw new FailureError({
     kind: 'nothingSetAside',
-    message: `The folders of generation ${generation} of ${cluster.name} are damaged: none of them has slot ${plan.upTo + 1}. Nothing was changed.`,
-    nextStep: 'Go back to another generation, or restore a backup.',
+    message: `The directories of generation ${generation} of ${cluster.name} are damaged: none of them has slot ${plan.upTo + 1}. Nothing was changed.`,
+    nextStep: 'Roll back to another generation, or restore a backup.',
     remedies: [{ kind: 'restoreInPlace', cluster: cluster.name }],
   });
 }
@@ -149,21 +149,21 @@ function refuseGaps(
 function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: SetAside, wanted: number | null) {
   const numbers = generations.map(({ generation }) => generation);
   const others = numbers.length === 0 ? '' : ` The hosts have generation ${listed(numbers)}.`;
-  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer.`;
+  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond.`;
   return new FailureError({
     kind: 'nothingSetAside',
-    message: `${name} has no ${wanted === null ? 'earlier data' : `generation ${wanted}`} set aside to go back to.${others}${unknown} Nothing was changed.`,
+    message: `${name} has no ${wanted === null ? 'earlier data' : `generation ${wanted}`} set aside to roll back to.${others}${unknown} Nothing was changed.`,
     nextStep: 'Restore a backup instead.',
     remedies: [{ kind: 'restoreInPlace', cluster: name }],
   });
 }
 
 function nothingToSave({ name }: StoredCluster, { unknownOn }: SetAside): FailureError {
-  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer.`;
+  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not respond.`;
   return new FailureError({
     kind: 'nothingSetAside',
     message: `The hosts of ${name} have no such data set aside.${unknown} No file was written.`,
-    nextStep: 'See which generations they keep. To save the present data, name none.',
+    nextStep: 'Check which generations the hosts have. To save the current data, do not specify a generation.',
     remedies: [{ kind: 'showSetAside', cluster: name }],
   });
 }

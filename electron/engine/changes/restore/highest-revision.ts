@@ -28,7 +28,7 @@ export async function highestRevision(rollout: Rollout): Promise<Found> {
   const observed = parts.nodes.status(cluster.clusterId).members.map((one) => one.observation?.sample?.revision ?? 0);
   const first = cluster.beginnings?.at(-1)?.revision ?? parts.seeds.of(cluster)?.revisionBump ?? 0;
   const all = [
-    ...answering.map(({ way, revision }) => ({ revision, from: `says ${way.member.name}` })),
+    ...answering.map(({ way, revision }) => ({ revision, from: `reported by ${way.member.name}` })),
     ...disks.flat(),
     { revision: Math.max(first, ...observed), from: 'as far as this console knows' },
   ];

@@ -11,7 +11,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
   const refusals = members.flatMap(({ name: node, moving }) =>
     moving === null
       ? []
-      : advice(`The data of ${node} are half moved. Finish the move first.`, {
+      : advice(`The data of ${node} is only partly moved. Finish the move first.`, {
           kind: 'moveNode',
           cluster: name,
           node,
@@ -21,7 +21,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
   if (isExpired)
     refusals.push(
       advice(
-        `Certificates of ${name} have expired, so its nodes would not find each other again. Renew them first.`,
+        `Certificates of ${name} have expired, so its nodes would be unable to reconnect to each other. Renew them first.`,
         wayToRenew(name, certificates),
       ),
     );
@@ -32,7 +32,7 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
   if (!isMajority(members.length - away.length, members.length))
     refusals.push(
       advice(
-        `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer, so the nodes there could go on with the old data. Bring a majority of the hosts back. If they are gone for good, recover ${name} first.`,
+        `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond, so the nodes there could keep running with the old data. Bring a majority of the hosts back. If they are permanently lost, recover ${name} first.`,
         { kind: 'recoverCluster', cluster: name },
         { kind: 'readRunbook', runbook: 'majority-lost' },
       ),
@@ -43,11 +43,11 @@ export function refusalsOf({ cluster, members, away, isExpired, certificates, be
 function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
   if (after === true && now !== true)
     return [
-      `Authentication is on in the backup${now === null ? '' : ', and off now'}. After the restore, clients without one of its users are refused.`,
+      `Authentication is on in the backup${now === null ? '' : ', but is currently off'}. After the restore, clients that do not match a user in the backup are refused.`,
     ];
   return after === false && now === true
     ? [
-        'Authentication is off in the backup, and on now. After the restore, every client with a certificate may do anything.',
+        'Authentication is off in the backup, but is currently on. After the restore, every client with a certificate has full access.',
       ]
     : [];
 }
@@ -63,20 +63,20 @@ export function warningsOf({
 }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
-  const tooLarge = `The backup has ${formatBytes(bytes)}, so every put would be refused until you raise the quota of ${formatBytes(quota)}.`;
+  const tooLarge = `The backup holds ${formatBytes(bytes)}, so every put would be refused until you raise the quota of ${formatBytes(quota)}.`;
   return [
     ...(bytes > quota ? [asLoss(tooLarge)] : []),
     ...settingLosses(cluster),
     ...(hasStamps && !cluster.settings?.recordChanges
-      ? [asLoss('This data has recorded changes, so the cluster can then no longer go back to Synod 0.3.0.')]
+      ? [asLoss('This data has recorded changes, so the cluster can then no longer be downgraded to Synod 0.3.0.')]
       : []),
     ...source.warnings,
     ...sayAuth(auth),
     ...away.map(
       (host) =>
-        `${host} does not answer. Its node gets the data when you apply the plan. Until it meets another node, it may answer serializable reads from the old data.`,
+        `${host} does not respond. Its node gets the data when you apply the plan. Until it contacts another node, it may serve serializable reads from the old data.`,
     ),
-    ...stopped.map((node) => `${node} was stopped on purpose, and is started too.`),
+    ...stopped.map((node) => `${node} was stopped on purpose, but will also be started.`),
     ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${listed(unmanaged)}.`]),
     ...(cluster.releaseVersion === releaseVersion
       ? []

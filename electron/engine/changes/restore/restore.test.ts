@@ -44,14 +44,14 @@ const preview = (change: Partial<RestoreFacts>) => previewOf(order, { ...facts, 
 it('counts every key that would change, and says so if that is unknown', () => {
   expect(preview({})).toMatchObject({ refusals: [], warnings: [] });
   expect(preview({}).facts[1]).toBe(
-    '6 keys would change: 3 added back, 2 with another value, 1 removed; 40 unchanged.',
+    '6 keys would change: 3 added back, 2 with a different value, 1 removed; 40 unchanged.',
   );
   expect(preview({ keys: null }).facts[1]).toContain('unknown');
 });
 
 it('goes on without a minority of the hosts, but not without a majority, which could serve the old data', () => {
   expect(preview({ away: ['db3'] })).toMatchObject({ refusals: [], warnings: [expect.stringContaining('db3')] });
-  expect(preview({ away: ['db2', 'db3'] }).refusals).toEqual([expect.stringContaining('db2 and db3 do not answer')]);
+  expect(preview({ away: ['db2', 'db3'] }).refusals).toEqual([expect.stringContaining('db2 and db3 do not respond')]);
   expect(preview({ members: members.slice(1), away: ['db3'] }).refusals).toHaveLength(1);
 });
 
@@ -63,7 +63,7 @@ it('refuses while data is half moved, because it would set aside the wrong folde
 });
 
 it('says what becomes of leases and locks', () => {
-  expect(preview({}).facts.join()).toMatch(/No lease from before can be renewed.*lock.*second holder/);
+  expect(preview({}).facts.join()).toMatch(/Existing leases cannot be renewed.*lock.*second holder/);
 });
 
 it('says that the nodes are upgraded on the way', () => {
@@ -80,9 +80,9 @@ it('refuses to stop nodes that could not form a quorum again with their certific
 });
 
 it.for([
-  [false, true, /clients without one of its users are refused/],
+  [false, true, /clients that do not match a user in the backup are refused/],
   [null, true, /^Authentication is on in the backup\./],
-  [true, false, /may do anything/],
+  [true, false, /has full access/],
   [true, true, /^$/],
   [true, null, /^$/],
 ] as const)('warns if authentication goes from %s to %s', ([now, after, warning]) => {

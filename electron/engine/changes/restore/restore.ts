@@ -59,7 +59,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
       consent: found,
       confirms: {
         name: cluster.name,
-        refusal: `The name of ${cluster.name} was not repeated, and this replaces its data. Nothing was changed.`,
+        refusal: `This replaces the data of ${cluster.name}, and the cluster name was not entered as confirmation. Nothing was changed.`,
       },
       lock: 'majority',
       ...keepsOrder,
@@ -77,13 +77,16 @@ export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePrev
   const consent = consentOf(order, facts);
   const effects = [
     ...(backup === null ? [] : [sayKeys(keys)]),
-    'Users and roles are restored too. Name, endpoints, certificates and settings stay.',
+    'Users and roles are restored too. The name, endpoints, certificates and settings do not change.',
     LEASES_END,
   ];
   const said = consent.data.continues
     ? {
         title: `Finish: ${title}`,
-        facts: [about, 'This was begun before. What the cluster has acknowledged since is kept.'],
+        facts: [
+          about,
+          'This restore was started earlier. Writes that the cluster has acknowledged since then are kept.',
+        ],
       }
     : { title, facts: [about, ...effects] };
   return { ...said, ...planned, backup, ageMs, keys, consent: asRestoreConsent(consent) };
@@ -122,26 +125,26 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
   });
   const stop: RolloutStep = {
     ...fence,
-    says: `Stop ${nodes}. Clients get no answers until step 4.`,
+    says: `Stop ${nodes}. Clients get no responses until step 4.`,
     // The stop settles which nodes keep the old data.
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
   return onAllHosts([
     readRecord,
     {
-      title: 'Make the seed',
+      title: 'Create the initial snapshot',
       risk: 'none',
       rows: [READ, FIND_HIGHEST],
       run: async (rollout) => handOn(await makeSeed(rollout, source, revisionBump)),
     },
     aim,
     check,
-    { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} still runs.` },
+    { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} is still running.` },
     stop,
     begin,
     ...startGeneration({
-      setAside: 'Set the present data aside on each host. It is not deleted, and you can go back to it.',
-      start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers read again.`,
+      setAside: 'Set the current data aside on each host. It is not deleted, and you can roll back to it.',
+      start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers resynchronize.`,
     }),
     markAs('provisioned'),
   ]);
@@ -149,7 +152,7 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
 
 /** What the nodes of the interrupted restore have acknowledged since stays. */
 function continuing(facts: RestoreFacts) {
-  const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, where that is not done yet.`;
+  const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
   const steps = [readRecord, ...continueGeneration(says), markAs('provisioned')];
   return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster) }));
 }
@@ -184,15 +187,15 @@ function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: Da
 }
 
 function sayKeys(keys: KeyChanges | null): string {
-  if (keys === null) return 'How many keys would change is unknown: no node answers.';
+  if (keys === null) return 'The number of keys that would change is unknown: no node responds.';
   const { added, changed, removed, unchanged } = keys;
   const figure = (count: number) => count.toLocaleString('en-US');
-  return `${keyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with another value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
+  return `${keyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with a different value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
 }
 
 function outcomeOf(rollout: Rollout, source: Source): string {
   const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = counted(rollout.hosts.length, 'node');
-  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The previous data is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
 }

@@ -20,5 +20,8 @@ export async function askForLock(
     } catch (error) {
       problems.push(failureOf(error).message);
     }
-  return { kind: 'noAnswer', reason: `No node of ${cluster.name} can be asked. ${problems[0] ?? 'None runs.'}` };
+  return {
+    kind: 'noAnswer',
+    reason: `No node of ${cluster.name} can be queried. ${problems[0] ?? 'No node is running.'}`,
+  };
 }

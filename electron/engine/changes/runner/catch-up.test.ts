@@ -41,7 +41,7 @@ it('waits while the node loads or fetches, and shows how far it is', async () =>
   const start = [starting('compute', 1), starting('load', 5), starting('load', 6)];
   const states = [...start, fetching(1), fetching(8), fetching(1, 450), at(450), at(500)];
   expect(await after(states, { report })).toMatchObject({ kind: 'caughtUp' });
-  expect(shown).toContain('node-2 fetches a snapshot: 1 MiB of 9 MiB');
+  expect(shown).toContain('node-2 is fetching a snapshot: 1 MiB of 9 MiB');
   expect(shown).toContain('node-2 has decided 450 of 500 slots');
 });
 
@@ -70,7 +70,7 @@ it('gives a node that does not answer more time only while it computes', () => {
 });
 
 it('gives a node of an earlier release more time, and says so', () => {
-  const older = at(0, { behind: 'it fetches a snapshot', work: undefined });
+  const older = at(0, { behind: 'it is fetching a snapshot', work: undefined });
   const progress = vi.fn();
   const isSlow = (state: Change) => new WorkWatch(goingThrough([state]).status(), { report: { progress } }).isSlow;
   expect([fetching(1), older].map(isSlow)).toEqual([false, true]);
@@ -78,14 +78,14 @@ it('gives a node of an earlier release more time, and says so', () => {
 });
 
 it.each<[Change[], string]>([
-  [[fetching(1), fetching(3), fetching(3), at(500)], 'it fetches a snapshot (3 MiB of 9 MiB)'],
-  [[starting('load', 9), starting('load', 2), at(500)], 'it loads a snapshot (2 B)'],
-  [[starting('compute', 1), starting('compute', 2), at(500)], 'it does not answer'],
-  [[...[1, 2, 3, 4, 5, 6].map((slot) => fetching(1, slot)), at(500)], 'it fetches a snapshot'],
-  [[at(100), at(100), at(500)], 'decided up to 100 of 500'],
-  [[at(100, { behind: 'it fetches a snapshot' })], 'decided up to 100 of 500 (it fetches a snapshot)'],
+  [[fetching(1), fetching(3), fetching(3), at(500)], 'it is fetching a snapshot (3 MiB of 9 MiB)'],
+  [[starting('load', 9), starting('load', 2), at(500)], 'it is loading a snapshot (2 B)'],
+  [[starting('compute', 1), starting('compute', 2), at(500)], 'it does not respond'],
+  [[...[1, 2, 3, 4, 5, 6].map((slot) => fetching(1, slot)), at(500)], 'it is fetching a snapshot'],
+  [[at(100), at(100), at(500)], 'decided up to slot 100 of 500'],
+  [[at(100, { behind: 'it is fetching a snapshot' })], 'decided up to slot 100 of 500 (it is fetching a snapshot)'],
   [[500, 600, 700, 800].map((slot) => at(slot, { quorumConnected: slot === 800 })), 'it cannot reach a quorum'],
-  [[down('stopped')], 'its service is stopped and it does not answer'],
+  [[down('stopped')], 'its service is stopped and it does not respond'],
   [[{ never: true }], 'it is not reporting'],
 ])('gives up after one wait without progress: %#', async (states, why) => {
   expect(await after(states)).toEqual({ kind: 'stalled', why: expect.stringContaining(why) });

@@ -49,7 +49,7 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUp): Promise<Cau
     inVain = gap < leastGap ? 0 : inVain + 1;
     leastGap = Math.min(leastGap, gap);
     if (inVain < ROUNDS_IN_VAIN) continue;
-    const why = `cannot catch up, because the cluster writes faster than it copies: it was ${leastGap} slots behind, and now is ${gap}`;
+    const why = `cannot catch up, because the cluster writes faster than the node can replicate: it was ${leastGap} slots behind, and now is ${gap}`;
     return { kind: 'outrun', why };
   }
 }
@@ -63,7 +63,7 @@ async function reach(port: NodePort, wanted: CatchUp, endAtUnixMs: number): Prom
     if (member.sample === null || member.sample.pid === exceptPid) return null;
     const { activeAlarms, decidedUpTo } = member.sample;
     if (activeAlarms.some(({ kind }) => kind === 'logDiffers'))
-      return { kind: 'logDiffers', why: "its log differs from the majority's, so it does not take part" };
+      return { kind: 'logDiffers', why: "its log differs from the majority's, so it does not participate" };
     const isOver = decidedUpTo > before && port.clock() > endAtUnixMs;
     before = decidedUpTo;
     if (isOver || isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', decidedUpTo };
@@ -76,7 +76,8 @@ async function reach(port: NodePort, wanted: CatchUp, endAtUnixMs: number): Prom
 /** Like `awaitCatchUp`, as the result of a step. `did`: what the node did, such as "was restarted". Throws FailureError `notLevel`. */
 export async function requireCatchUp(port: NodePort, wanted: CatchUp, did: string) {
   const result = await awaitCatchUp(port, wanted);
-  if ('decidedUpTo' in result) return { state: 'succeeded', detail: `decided up to ${result.decidedUpTo}` } as const;
+  if ('decidedUpTo' in result)
+    return { state: 'succeeded', detail: `decided up to slot ${result.decidedUpTo}` } as const;
   const status = port.status(wanted.clusterId);
   const member = memberOf(status, wanted.nodeId);
   throw new FailureError({
@@ -94,12 +95,13 @@ export async function requireCatchUp(port: NodePort, wanted: CatchUp, did: strin
 function sayStalled(member: MemberStatus, head: number): string {
   const work = sayWork(member);
   const distance = `${sayDistance(member, head)}${work === null ? '' : `; it ${work}`}`;
-  return `has not caught up, and was seen to make no progress for at least ${formatDuration(limitMs.catchUp)}: ${distance}`;
+  return `has not caught up, and has shown no progress for at least ${formatDuration(limitMs.catchUp)}: ${distance}`;
 }
 
 function sayDistance({ fresh, sample, service }: MemberStatus, head: number): string {
   if (!fresh) return 'it is not reporting';
-  if (sample === null) return service?.reason ?? `its service is ${service?.state ?? 'unknown'} and it does not answer`;
+  if (sample === null)
+    return service?.reason ?? `its service is ${service?.state ?? 'unknown'} and it does not respond`;
   if (!sample.quorumConnected) return 'it cannot reach a quorum';
-  return `decided up to ${sample.decidedUpTo} of ${head}${sample.behind === null ? '' : ` (${sample.behind})`}`;
+  return `decided up to slot ${sample.decidedUpTo} of ${head}${sample.behind === null ? '' : ` (${sample.behind})`}`;
 }

@@ -53,7 +53,7 @@ export function conflictRefusals(operations: Pick<Operations, 'running'>, claima
   return other === null ? [] : [sayRunning(other)];
 }
 
-export const sayRunning = ({ title }: Operation) => `"${title}" is still running; wait for its end.`;
+export const sayRunning = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
 
 /** Throws FailureError `busy`. */
 export function refuseConflict(operations: Pick<Operations, 'running'>, claimant: Claimant): void {
@@ -64,8 +64,10 @@ export function refuseConflict(operations: Pick<Operations, 'running'>, claimant
 export function busy({ title }: Operation, cluster: Claimant['cluster']): FailureError {
   return new FailureError({
     kind: 'busy',
-    message: cluster ? `${cluster.name} is being worked on: ${title}.` : `An operation is running: ${title}.`,
-    nextStep: cluster ? 'Wait until that has ended.' : 'Wait until it has ended, or stop it.',
+    message: cluster
+      ? `${cluster.name} is busy with another operation: ${title}.`
+      : `An operation is running: ${title}.`,
+    nextStep: cluster ? 'Wait until that operation has finished.' : 'Wait until it has finished, or stop it.',
   });
 }
 
@@ -77,7 +79,7 @@ export function refuseBeside(unfinished: Advice | null): void {
 export function unfinishedChange(unfinished: Advice): FailureError {
   return new FailureError({
     kind: 'unfinishedChange',
-    message: 'Another change of the cluster is unfinished. Nothing was changed.',
+    message: 'Another change to the cluster is unfinished. Nothing was changed.',
     ...asNextStep(unfinished),
   });
 }

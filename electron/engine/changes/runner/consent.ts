@@ -49,7 +49,9 @@ export function changesSince(given: Consent, now: Consent, status: ClusterStatus
   if (other.length > 0 || given.outage) return other;
   const lost = given.serving.filter((nodeId) => !now.serving.includes(nodeId));
   return [
-    ...(lost.length === 0 ? [] : [`${namesOf(status, lost)} no longer ${lost.length === 1 ? 'serves' : 'serve'}.`]),
+    ...(lost.length === 0
+      ? []
+      : [`${namesOf(status, lost)} no longer ${lost.length === 1 ? 'serves' : 'serve'} clients.`]),
     ...(now.outage ? ['Writes would stop, and that was not accepted.'] : []),
   ];
 }
@@ -58,7 +60,7 @@ export function changesSince(given: Consent, now: Consent, status: ClusterStatus
 export function consentOutdated({ cluster }: ClusterStatus, changes: readonly string[], done: string): FailureError {
   return new FailureError({
     kind: 'consentOutdated',
-    message: `${cluster.name} is no longer as the preview showed it. ${changes.join(' ')} ${done}`,
+    message: `${cluster.name} has changed since the preview. ${changes.join(' ')} ${done}`,
     nextStep: 'Check the state of the cluster, then run this again for a new preview.',
     remedies: [{ kind: 'showStatus', cluster: cluster.name }],
   });

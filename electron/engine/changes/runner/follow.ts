@@ -89,5 +89,5 @@ export function sayLeaderChange(status: ClusterStatus, change: LeaderChange | nu
   const leader = status.members.find((member) => member.memberSlot === change?.memberSlot);
   if (!change || !leader) return '';
   const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;
-  return ` ${leader.name} leads under ballot ${formatBallot(change.ballot)}${gap}.`;
+  return ` ${leader.name} is the leader with ballot ${formatBallot(change.ballot)}${gap}.`;
 }

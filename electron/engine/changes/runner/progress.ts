@@ -34,7 +34,7 @@ export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan:
   return {
     ...continued,
     steps: steps.slice(steps.findIndex((one) => !wasDone(one))),
-    warnings: [...warnings, 'This continues an interrupted run, after the steps that it has done.'],
+    warnings: [...warnings, 'This continues an interrupted run and skips the completed steps.'],
   };
 }
 

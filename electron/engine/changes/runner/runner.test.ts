@@ -230,11 +230,14 @@ describe('the call fails, and nothing happens,', () => {
 
   it('beside another operation on the cluster', async () => {
     const { operationId } = other();
-    expect(await refusal({})).toMatchObject({ kind: 'busy', message: 'orders is being worked on: Back up.' });
+    expect(await refusal({})).toMatchObject({
+      kind: 'busy',
+      message: 'orders is busy with another operation: Back up.',
+    });
     expect(await refusal({ touches: { needs: ['node n-1'] } })).toMatchObject({ kind: 'busy' });
     expect(await refusal({ conflictsAsRefused: true, refusals: ['No.'] })).toMatchObject({
       kind: 'refused',
-      message: '"Back up" is still running; wait for its end. No.',
+      message: '"Back up" is still running; wait for it to finish. No.',
     });
     expect(await refusal({ touches: { needs: ['data'] } })).toBeNull();
     expect(await refusal({ conflictsAsRefused: true }, { askedBy: operationId })).toBeNull();

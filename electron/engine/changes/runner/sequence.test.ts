@@ -91,7 +91,7 @@ it('gives its lock and its reason to each part, and releases the lock after the 
 
 it('keeps other changes out until it ends, also of a cluster that a part has created', async () => {
   const { happened, sequence } = setUp();
-  const busy = { failure: { kind: 'busy', message: 'orders is being worked on: All.' } };
+  const busy = { failure: { kind: 'busy', message: 'orders is busy with another operation: All.' } };
   expect(await sequence({ cluster, steps: [intruder] })).toMatchObject(busy);
   expect(happened).toEqual(['releases']);
   expect(await sequence({ steps: [part(), intruder] })).toMatchObject(busy);

@@ -89,7 +89,7 @@ export function besideMaintenance(
   return new FailureError({
     kind: 'wouldLoseQuorum',
     host: hostOf(status, member),
-    message: `To ${verb} ${member.name} now could stop writes. ${host} is in maintenance, and may go down at any moment.`,
+    message: `Cannot ${verb} ${member.name} now: that could stop writes. ${host} is in maintenance, and may go down at any moment.`,
     nextStep: 'End the maintenance, then run this again.',
     remedies: [{ kind: 'endMaintenance', host }],
   });
@@ -102,11 +102,14 @@ function wouldLoseQuorum({ nodeId, verb }: PlannedStop, status: ClusterStatus): 
   return new FailureError({
     kind: 'wouldLoseQuorum',
     host: hostOf(status, member),
-    message: `To ${verb} ${member.name} now would leave fewer than ${status.quorumSize} nodes working. ${losses(status).join(' ')}`,
+    message: `Cannot ${verb} ${member.name} now: that would leave fewer than ${status.quorumSize} nodes working. ${losses(status).join(' ')}`,
     ...(isByFault
       ? asNextStep(healFirst(status))
       : asNextStep(
-          { text: 'Bring back the nodes that do not work, then run this again.', ...remediesOf(nextStepsOf(status)) },
+          {
+            text: 'Bring back the nodes that are not working, then run this again.',
+            ...remediesOf(nextStepsOf(status)),
+          },
           ...waysWithout(status, out),
         )),
   });

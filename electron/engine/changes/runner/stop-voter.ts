@@ -83,7 +83,7 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
       // A node in maintenance keeps its lock.
       if (!isLate) return result.isChanged ? result.turnId : undefined;
       if (++lateAnswers < LATE_ANSWERS) continue;
-      throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their answers take too long to rely on.' });
+      throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their responses are too slow to rely on.' });
     }
     if (consent.outage) return undefined;
     // With too few voters, another console may have just removed one.
@@ -140,8 +140,8 @@ function refusedByNodes({ nodeId, verb }: PlannedStop, status: ClusterStatus, re
   return new FailureError({
     kind: isHeld ? 'busy' : 'wouldLoseQuorum',
     host: hostOf(status, member),
-    message: `The nodes do not allow to ${verb} ${member.name} now. ${refusal.reason}`,
-    nextStep: `${isHeld ? 'Wait until that has ended' : 'Bring back the nodes that do not work'}, then run this again.`,
+    message: `The nodes do not allow this console to ${verb} ${member.name} now. ${refusal.reason}`,
+    nextStep: `${isHeld ? 'Wait until that operation has finished' : 'Bring back the nodes that are not working'}, then run this again.`,
     remedies: [{ kind: 'showStatus', cluster: status.cluster.name }],
   });
 }

@@ -24,7 +24,7 @@ export function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touc
     if (full.length === 0) return null;
     return new FailureError({
       kind: 'notServing',
-      message: `${done} But puts are refused at ${listed(full.map((one) => one.name))}: keys and history of ${name} exceed the quota.`,
+      message: `${done} However, puts are refused on ${listed(full.map((one) => one.name))}: the keys and history of ${name} exceed the quota.`,
       ...asNextStep(...nextStepsOf(nodes.status(clusterId))),
     });
   };

@@ -15,13 +15,13 @@ const MOST_SNAPSHOTS = 5;
 const COMPUTES_FOR_MS = 5000;
 
 const doing: Record<NodeWork['kind'], string> = {
-  compute: 'does not answer',
-  check: 'verifies the backup',
-  import: 'reads the backup',
-  write: 'writes its first snapshot',
-  fetch: 'fetches a snapshot',
-  load: 'loads a snapshot',
-  replay: 'executes its log',
+  compute: 'does not respond',
+  check: 'is verifying the backup',
+  import: 'is reading the backup',
+  write: 'is writing its first snapshot',
+  fetch: 'is fetching a snapshot',
+  load: 'is loading a snapshot',
+  replay: 'is replaying its log',
 };
 
 export interface Watched {

@@ -62,7 +62,7 @@ export function beginLabUp(parts: LabParts, hosts: number): Operation {
   const title = `Start ${hosts} hosts on this computer`;
   return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
     const added = await bringUp(parts, hosts, run);
-    return `${added.length} hosts run on this computer.`;
+    return `${added.length} hosts are running on this computer.`;
   });
 }
 
@@ -95,7 +95,7 @@ async function bringUp(parts: LabParts, count: number, run: OperationRun): Promi
     throw new FailureError({
       kind: 'noLab',
       message: 'Hosts on this computer are not available: the program that runs them is missing.',
-      nextStep: 'Add hosts of your own.',
+      nextStep: 'Add your own hosts.',
     });
   run.announce([
     { ...WHOLE, step: 'Start hosts' },
@@ -156,7 +156,7 @@ async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
     await forget(parts, labHosts);
     return {
       state: 'succeeded',
-      detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} ended`,
+      detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} terminated`,
     };
   });
   await run.step({ ...WHOLE, step: 'Verify' }, async () => {
@@ -165,7 +165,7 @@ async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
     throw new FailureError({
       kind: 'residue',
       message: `Still on this computer: ${residue.map((left) => `${left.kind} ${left.what}`).join('; ')}.`,
-      nextStep: 'Run it again. If anything is still left, remove it by hand.',
+      nextStep: 'Run it again. If anything is still left, remove it manually.',
     });
   });
   return 'The hosts on this computer were removed, with everything on them.';

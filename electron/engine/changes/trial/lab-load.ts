@@ -26,8 +26,8 @@ export async function* lightLoad(
   if (origin !== 'lab')
     throw new FailureError({
       kind: 'noLab',
-      message: `${name} is not a trial cluster, so it gets no made-up load.`,
-      nextStep: 'Run a drill, which has clients of its own.',
+      message: `${name} is not a trial cluster, so synthetic load is not available for it.`,
+      nextStep: 'Run a drill, which has its own clients.',
     });
   yield null;
   await Promise.all(Array.from({ length: CLIENTS }, (_, client) => work(parts, { clusterId, client, signal })));

@@ -67,10 +67,10 @@ it('doubts the quorum where delays add up to the election timeout, or most heart
 
 it('refuses nodes that cannot take the fault', () => {
   expect(told(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
-    'node-3 is stopped, so it cannot take the fault.',
+    'node-3 is stopped, so the fault cannot be injected there.',
   ]);
   expect(told(holding({ kind: 'crashLoop', upMs: 1000 }, [2]), { kind: 'kill' }).refusals.join()).toContain(
-    'heal that first',
+    'heal that fault first',
   );
 });
 
@@ -110,7 +110,7 @@ it.each([
   [whole, { kind: 'dropPackets' }, 'needs root'],
   [whole, { kind: 'cutClients', actsIn: 'kernel' }, 'needs root'],
   [whole, faultFields('loseClientPackets', {}), 'needs root'],
-  [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot act in the kernel'],
+  [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot be injected in the kernel'],
   [withRoot, { kind: 'cutClients', clients: ['192.0.2.300'] }, '"192.0.2.300" is neither'],
 ])('refuses a fault of the network that cannot act as asked (%#)', (observed, fields, words) => {
   expect(told(observed, fields).refusals.join()).toContain(words);

@@ -18,5 +18,5 @@ const seenAt = (address: string) =>
 it("refuses the clients of a host whose only name the node's host cannot resolve", async () => {
   expect(await seenAt('192.0.2.9')).toEqual(['192.0.2.9']);
   expect(await seenAt('known.example')).toEqual(['known.example']);
-  await expect(seenAt('unknown.example')).rejects.toThrow('finds no address for db9 (unknown.example)');
+  await expect(seenAt('unknown.example')).rejects.toThrow('cannot resolve db9 (unknown.example)');
 });

@@ -95,7 +95,7 @@ function knownAs(host: FleetHost): string {
   const addresses = addressesOf(host);
   const known = `${host.name} is known as ${listed(addresses)}.`;
   return addresses.every((address) => address.startsWith('127.'))
-    ? `${known} Clients on a loopback host usually connect from 127.0.0.1; name that address to hit them at every node.`
+    ? `${known} Clients on a loopback host usually connect from 127.0.0.1; specify that address to affect them on every node.`
     : known;
 }
 
@@ -105,7 +105,8 @@ function flawOf(status: ClusterStatus, order: Order): string | null {
   if (missing) return noSuchNode(status, missing);
   const unknown = order.clients?.find((one) => !isNetwork(one) && hostsNamed(status, [one]).length === 0);
   if (unknown) return `"${unknown}" is neither an IP address, nor a network, nor one of this console's hosts.`;
-  if (!layersOf(order.kind).includes(layer)) return `"${faultTitle(order.kind)}" cannot act ${layerWords[layer]}.`;
+  if (!layersOf(order.kind).includes(layer))
+    return `"${faultTitle(order.kind)}" cannot be injected ${layerWords[layer]}.`;
   return layer === 'kernel' && !hasRoot(status) ? needsRoot(status, 'clients can be cut off, slowed and reset') : null;
 }
 
@@ -113,11 +114,11 @@ function consequence(status: ClusterStatus, order: Order): Draft {
   const flaw = flawOf(status, order);
   if (flaw !== null) return refused(status, flaw);
   const [actsIn, targets, now] = [layerOf(status, order), targetsOf(status, order), connectivityNow(status)];
-  const deadline = `a deadline in ${formatDuration(order.ttlMs)}`;
+  const deadline = `set a deadline in ${formatDuration(order.ttlMs)}`;
   return {
     refusals: targets.flatMap((member) =>
       actsIn === 'node' && member.alive !== true
-        ? `${member.name} ${whyIdle(status, member)}, so it cannot take the fault.`
+        ? `${member.name} ${whyIdle(status, member)}, so the fault cannot be injected there.`
         : unaskable(status, member),
     ),
     warnings: [
@@ -125,7 +126,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       'Requests of these clients may fail although the cluster keeps writing.',
       ...hostsNamed(status, order.clients).map(knownAs),
       ...(order.clients?.length
-        ? ['Behind an SSH tunnel, a proxy or NAT, a node sees that address, not that of the client.']
+        ? ["Behind an SSH tunnel, a proxy or NAT, a node sees the intermediary's address instead of the client's."]
         : []),
     ],
     runs: targets.map((member) =>
@@ -149,8 +150,8 @@ export async function seenBy(faults: ActionPort['faults'], holder: MemberStatus,
   if (routes.flat().length > 0) return all;
   throw new FailureError({
     kind: 'notInjected',
-    message: `The host of ${holder.name} finds no address for ${host.name} (${listed(all)}), so its clients would be spared.`,
-    nextStep: 'Give the IP address of these clients instead.',
+    message: `The host of ${holder.name} cannot resolve ${host.name} (${listed(all)}), so its clients would not be affected.`,
+    nextStep: 'Specify the IP address of these clients instead.',
   });
 }
 

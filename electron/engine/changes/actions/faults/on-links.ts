@@ -110,7 +110,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       runsOn(
         status,
         member,
-        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
+        `${member.name} sets the fault to expire in ${formatDuration(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,

@@ -78,7 +78,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
   const targets = targetsOf(status, order);
   const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
   if (missing) return refused(status, noSuchNode(status, missing));
-  if (targets.length === 0) return refused(status, 'No node runs.');
+  if (targets.length === 0) return refused(status, 'No node is running.');
   const now = connectivityNow(status);
   const without = targets.reduce((left, { memberSlot }) => goneFrom(left, memberSlot), now);
   const doubtful = {
@@ -95,7 +95,9 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     refusals: targets.flatMap((member) => refusals(status, member, order)),
     warnings: [
       ...(gapMs > 0 && !isInEveryQuorum
-        ? [`${leader?.name} leads. Writes may stop for about ${gapMs} ms, until another node leads.`]
+        ? [
+            `${leader?.name} is the leader. Writes may stop for about ${gapMs} ms, until another node becomes the leader.`,
+          ]
         : []),
       ...(spec.warnings?.(order, { hitsLeader: leader !== undefined, isInEveryQuorum }) ?? []),
     ],
@@ -116,10 +118,11 @@ function leaderGapMs(status: ClusterStatus, { handsOverAfterHeartbeats: beats }:
 }
 
 function refusals(status: ClusterStatus, member: MemberStatus, { kind }: Order): Advice[] {
-  if (member.alive !== true) return [`${member.name} ${whyIdle(status, member)}, so it cannot take the fault.`];
+  if (member.alive !== true)
+    return [`${member.name} ${whyIdle(status, member)}, so the fault cannot be injected there.`];
   const other = member.disabledBy.find(({ disables }) => disables === 'process');
   if (other && endsProcess(kind))
-    return [`${member.name} holds ${other.faultId} (${faultName(other.kind)}); heal that first.`];
+    return [`${member.name} already has the fault ${other.faultId} (${faultName(other.kind)}); heal that fault first.`];
   return unaskable(status, member);
 }
 

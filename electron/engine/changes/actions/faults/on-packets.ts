@@ -74,10 +74,10 @@ function sendersTo(holder: MemberStatus, { members }: ClusterStatus, links: read
 function consequence(status: ClusterStatus, order: Order): Draft {
   const flaw = hasRoot(status)
     ? flawOfLinks(status, order.links)
-    : needsRoot(status, 'a partition and slow or lossy links act');
+    : needsRoot(status, 'partitions and slow or lossy links can be injected');
   if (flaw !== null) return refused(status, flaw);
   const { holders, idle, held } = receiversOf(status, order);
-  const unheld = idle.map(({ name }) => `The host of ${name} cannot be reached, so packets to it are left alone.`);
+  const unheld = idle.map(({ name }) => `The host of ${name} cannot be reached, so packets to it are not affected.`);
   if (holders.length === 0) return refused(status, unheld.join(' '));
   const { links: cut, impairs } = natureOf(held, status.members);
   const now = connectivityNow(status);
@@ -91,7 +91,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       layerNotes.kernel,
       ...(cut.length > held.links.length ? ['TCP needs both directions, so messages stop both ways.'] : []),
       ...(unreliable.length > 0
-        ? ['Heartbeats may wait behind lost packets, so this estimate treats these links as cut.']
+        ? ['Heartbeats may be delayed by lost packets, so this estimate treats these links as cut.']
         : []),
       ...(mayLoseLeader ? ['The leader needs these links for its quorum.'] : []),
       ...unheld,
@@ -130,7 +130,7 @@ async function aimAt(
       throw new FailureError({
         kind: 'notInjected',
         message: `${member.name} and ${twin.member.name} send from the same address, so the kernel cannot tell their links apart.`,
-        nextStep: 'Use a partition, or slow or lossy links, which act inside the node.',
+        nextStep: 'Use a partition, or slow or lossy links, which are injected inside the node.',
       });
   }
   return {

@@ -52,7 +52,7 @@ export async function proveBite(
     const bitten = holders.filter((_, at) => answers[at]);
     const others = listed(holders.filter((_, at) => !answers[at]).map(({ name }) => name));
     return others === ''
-      ? { state: 'succeeded', bitten, detail: `It works: ${proof.seen}` }
+      ? { state: 'succeeded', bitten, detail: `Effect confirmed: ${proof.seen}` }
       : { state: 'unknown', bitten, detail: `No effect was seen on ${others}: ${proof.unseen}` };
   });
   return { outcome: `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${detail}.`, bitten };

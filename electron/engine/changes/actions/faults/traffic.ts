@@ -19,13 +19,17 @@ interface TrafficFault {
 }
 
 export const proofs: Readonly<Record<FaultLayer, Proof>> = {
-  kernel: { withinMs: 1000, seen: 'the kernel stops packets', unseen: 'no packet was stopped yet' },
-  node: { withinMs: 1000, seen: 'connections of clients are affected', unseen: 'no such client has called yet' },
+  kernel: { withinMs: 1000, seen: 'the kernel is blocking packets', unseen: 'no packet has been blocked yet' },
+  node: {
+    withinMs: 1000,
+    seen: 'client connections are affected',
+    unseen: 'no matching client has sent a request yet',
+  },
 };
 
 export const layerNotes: Readonly<Record<FaultLayer, string>> = {
-  kernel: 'It acts on real packets, in the kernel (nftables). SSH is not touched.',
-  node: 'It acts inside the node, not on packets: the handshakes of TCP and TLS still succeed.',
+  kernel: 'The fault acts on real packets, in the kernel (nftables). SSH is not affected.',
+  node: 'The fault acts inside the node, not on packets: TCP and TLS handshakes still succeed.',
 };
 
 export function described({ kind }: TrafficFault): TrafficFaultDescription {
@@ -43,7 +47,7 @@ export function hasRoot({ cluster }: ClusterStatus): boolean {
 }
 
 export function needsRoot({ cluster }: ClusterStatus, instead: string): string {
-  return `A fault in the kernel needs root, which Synod uses only in the place "system"; ${cluster.name} is in "home". Without root, ${instead} inside the node.`;
+  return `A fault in the kernel needs root, which Synod uses only in the installation mode "system"; ${cluster.name} uses "home". Without root, ${instead} inside the node.`;
 }
 
 export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): number {
@@ -61,7 +65,7 @@ export async function sourcesOf({ agents }: FaultPort, hostId: string, towards: 
   }
 }
 
-export const NO_CLIENT_SERVED = 'the quorum stays, but no running node is sure to serve clients';
+export const NO_CLIENT_SERVED = 'the cluster keeps its quorum, but no running node is certain to serve clients';
 
 /** True if an action shuts clients out, and with the faults that hold already, of every running node. */
 export function servesNoClient(

@@ -172,7 +172,7 @@ export class Archives {
       throw new FailureError({
         ...failure,
         message,
-        nextStep: 'Give the secret key that the backups are encrypted to, with the earlier keys if it was rotated.',
+        nextStep: 'Specify the secret key that the backups are encrypted to, with the earlier keys if it was rotated.',
       });
     } finally {
       this.#progress.delete(clusterId);

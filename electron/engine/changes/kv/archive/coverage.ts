@@ -61,7 +61,7 @@ export function gapIn(
     return new ArchiveGap({ message: [message, ...causes].join(' '), nextStep }, before);
   };
   if (before === null) {
-    const start = next ? `begins with the backup of ${describe(markOfBackup(next))}` : 'has no usable backup';
+    const start = next ? `begins with the backup at ${describe(markOfBackup(next))}` : 'has no usable backup';
     if (!all.hasEarlierGeneration)
       return gap(`${archive} ${start}. Earlier changes are unknown.`, 'Choose a later time or revision.');
     return gap(
@@ -74,7 +74,7 @@ export function gapIn(
       `${archive} ends at ${describe(before)}. The changes from there to revision ${upTo} are not archived, so they are unknown.`,
       "Check log archiving in the cluster's status, and try again when it has caught up.",
     );
-  const end = next ? ` The next backup is of ${describe(markOfBackup(next))}.` : '';
+  const end = next ? ` The next backup is at ${describe(markOfBackup(next))}.` : '';
   return gap(
     `${archive} has a gap after ${describe(before)}, and the changes in it are unknown.${end}`,
     'Put the missing files back, or choose a time outside the gap. An undo cannot cross a gap: export the keys at a revision before it, and import them.',

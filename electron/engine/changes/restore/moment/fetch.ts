@@ -84,7 +84,7 @@ export async function fetchPieces(
   for (const { place, names } of batchesOf(pieces)) {
     const path = join(folder, `pieces-${files.length}`);
     const [before, fraction] = [bytes, count / pieces.length];
-    const text = `fetching the log: pieces ${count + 1} to ${count + names.length} of ${pieces.length}`;
+    const text = `fetching the log: segments ${count + 1} to ${count + names.length} of ${pieces.length}`;
     show(() => ({ text: `${text}, ${formatBytes(before + bytesAt(path))} so far`, fraction }));
     files.push({ path, names });
     const trouble = await troubleOf(place.readPieces(names, path, signal), signal);

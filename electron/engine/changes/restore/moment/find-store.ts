@@ -98,18 +98,18 @@ async function storeOf(parts: ScheduledParts, { from, login, cluster, into }: Re
   if (other !== undefined)
     throw new FailureError({
       kind: 'whichCluster',
-      message: `Several clusters send backups to a store: ${listed(known.filter(locationIn).map(({ name }) => name))}.`,
-      nextStep: 'Say whose data you want.',
+      message: `Several clusters have a backup destination: ${listed(known.filter(locationIn).map(({ name }) => name))}.`,
+      nextStep: 'Specify the source cluster.',
     });
   if (owner !== undefined && location !== undefined)
     return login === undefined ? ofOwner(owner, location) : { location, places: [placeAt(parts, location, login)] };
   throw new FailureError({
     kind: 'noStore',
     message: owner
-      ? `${owner.name} sends its backups to no store, and only a store gets the log. Nothing was changed.`
-      : `This console knows no store of ${cluster ?? 'any cluster'}. Nothing was changed.`,
+      ? `${owner.name} has no backup destination, so its log is not archived. Nothing was changed.`
+      : `This console does not know a backup destination for ${cluster ?? 'any cluster'}. Nothing was changed.`,
     nextStep:
-      'Give the place of the store: https://HOST[:PORT]/BUCKET[/PREFIX], HOST:/FOLDER, or a folder on this computer. If there is none, restore a backup.',
+      'Specify the backup destination: https://HOST[:PORT]/BUCKET[/PREFIX], HOST:/DIRECTORY, or a directory on this computer. If there is no destination, restore a backup.',
   });
 }
 
@@ -135,8 +135,9 @@ function clustersMeant(
   if (wanted === undefined && all.length > 0) throw whichCluster(store, all);
   throw new FailureError({
     kind: 'notFound',
-    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? ' A backup counts only with its note, the file NAME.json beside it.' : ` It has those of ${sayClusters(all)}.`} Nothing was changed.`,
-    nextStep: 'Check the place and the name. A moment can be restored from the first backup on.',
+    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? ' A backup is recognized only if its metadata file, NAME.json, is next to it.' : ` It has backups of ${sayClusters(all)}.`} Nothing was changed.`,
+    nextStep:
+      'Check the destination and the cluster name. Point-in-time restore is possible from the first backup onwards.',
   });
 }
 
@@ -160,7 +161,7 @@ async function storedOf({ location }: Store, backups: Backups, ofBackups: readon
   };
   const unknown = [
     ...listings.flatMap(({ place, reason }) =>
-      reason === null ? [] : `${place.location} could not be read, and may have more: ${reason}.`,
+      reason === null ? [] : `${place.location} could not be read, and may have more data: ${reason}.`,
     ),
     ...unreadIn(listings)
       .filter(({ unread }) => isNewest(unread))
@@ -177,7 +178,7 @@ export function notRead({ location }: BackupPlace, reason: string, advice?: Retu
   return new FailureError({
     kind: 'folderNotRead',
     message: `${location} cannot be read: ${reason}. Nothing was changed.`,
-    nextStep: 'Check the place and the login, then try again.',
+    nextStep: 'Check the destination and the credentials, then try again.',
     ...advice,
   });
 }
@@ -193,6 +194,6 @@ function whichCluster({ location }: Store, clusters: readonly (readonly BackupNo
   return new FailureError({
     kind: 'whichCluster',
     message: `${location} has the backups of several clusters: ${sayClusters(clusters)}. Nothing was changed.`,
-    nextStep: 'Say whose data you want. If their names are equal, give the id.',
+    nextStep: 'Specify the source cluster. If the clusters have the same name, specify the ID.',
   });
 }

@@ -22,7 +22,7 @@ const TOLD_EVERY_MS = 250;
 /** Whoever looks for the right moment tries many, and each is as large as the data. */
 const KEPT_RESULTS = 3;
 const KEEPS_MOMENT =
-  'The last restore was given the same time and did not finish, so this is its moment. For another, write the time differently.';
+  'The last restore specified the same time and did not finish, so its point in time is reused. To choose another point, write the time differently.';
 
 export type MomentParts = ScheduledParts & Pick<ClusterContext, 'seeds' | 'ways'> & { readonly fetched: Fetched };
 
@@ -51,7 +51,7 @@ export class Moments {
   ): AsyncGenerator<ReplayEvent<Result>, void, void> {
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, ...(left ? [left] : [])]);
-    let progress = (): Progress => ({ text: 'listing the store', fraction: null });
+    let progress = (): Progress => ({ text: 'listing the backup destination', fraction: null });
     const show: Work['show'] = (next) => (progress = next);
     const made = this.#parts.fetched.inFolder((folder) => make({ folder, identity, signal, show }));
     const settled = made.then(Boolean, () => true);

@@ -81,7 +81,7 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Reac
       const { clusterId, clusterName, nodeName, name: backup } = way.backup;
       const doubts = [
         ...all.unknown,
-        ...[...flaws.values()].map((flaw) => `The moment was reached although ${sayFlaw(flaw)}.`),
+        ...[...flaws.values()].map((flaw) => `The point in time was reached although ${sayFlaw(flaw)}.`),
       ];
       const madeAtUnixMs = target.kind === 'revision' ? revisionAtUnixMs : null;
       const createdAtUnixMs = target.kind === 'time' ? target.atUnixMs : (madeAtUnixMs ?? way.end.atUnixMs);

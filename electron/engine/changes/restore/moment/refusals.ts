@@ -20,25 +20,25 @@ interface Wanted {
 const NAMED_AT_MOST = 3;
 
 const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?: string]>> = {
-  beforeFirst: ['the store has no backup from before it'],
+  beforeFirst: ['the destination has no backup from before that point'],
   afterLast: [
-    'the log in the store ends before it',
+    'the archived log ends before that point',
     'The nodes did not confirm that nothing has changed since. If the cluster is running, try again in a minute.',
   ],
-  logMissing: ['a part of the log before it is missing in the store'],
+  logMissing: ['part of the archived log before that point is missing'],
   newGeneration: [
-    'it lies after all that the store has of one generation, and before the first backup of the next',
-    'If the backups had another store then, give that one. Writes that never reached a store may be in the data that a restore has set aside.',
+    'that point is between the last archived data of one generation and the first backup of the next',
+    'If the backups had another destination at that time, specify that destination. Writes that were never archived may be in the data that a restore has set aside.',
   ],
-  noLog: ['the store has its backups, but no log', 'The log follows them only while changes are recorded.'],
+  noLog: ['the destination has backups, but no archived log', 'The log is archived only while changes are recorded.'],
 };
 
 export function sayFlaw({ kind, location, reason }: Flaw): string {
-  return `the ${kind === 'badPiece' ? 'piece' : 'backup'} ${location} cannot be used: ${reason}`;
+  return `the ${kind === 'badPiece' ? 'archived segment' : 'backup'} ${location} cannot be used: ${reason}`;
 }
 
 function sayTarget(target: RestoreTarget): string {
-  if (target.kind === 'latest') return 'its latest moment';
+  if (target.kind === 'latest') return 'its latest point in time';
   return target.kind === 'time' ? utcTime(target.atUnixMs) : `revision ${target.revision}`;
 }
 
@@ -51,13 +51,13 @@ export function noSuchMoment(wanted: Wanted, { kind, before, after }: NoRoute, f
   const near = [before, after].filter((mark) => mark !== null);
   const sentences = [
     `${wanted.clusterName} cannot be restored to ${sayTarget(wanted.target)}: ${why}.`,
-    before && `The last good moment before it is ${sayMark(before)}.`,
+    before && `The closest earlier restorable point is ${sayMark(before)}.`,
     after &&
-      `The ${before ? 'next' : 'first'} good moment is ${sayMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
+      `The ${before ? 'next' : 'first'} restorable point is ${sayMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
     'Nothing was changed.',
   ];
   const ways = [
-    near.length === 0 ? 'Restore a backup from another place.' : 'Restore a good moment.',
+    near.length === 0 ? 'Restore a backup from another location.' : 'Choose a restorable point.',
     flaws.length === 0 ? advice : 'Or put an intact copy of the file there, and run this again.',
   ];
   return new FailureError({
@@ -72,15 +72,15 @@ export function noSuchMoment(wanted: Wanted, { kind, before, after }: NoRoute, f
 export function withRehearsalAdvice(error: unknown): unknown {
   if (!(error instanceof FailureError) || !error.failure.remedies?.some(({ kind }) => kind === 'restoreRevision'))
     return error;
-  const nextStep = 'Test the backups, which takes a new one, or put intact files back. Then rehearse again.';
+  const nextStep = 'Run a backup test, which takes a new backup, or put intact files back. Then rehearse again.';
   return new FailureError({ ...error.failure, nextStep, remedies: [] });
 }
 
 export function notRecorded({ clusterName, target }: Wanted, revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchMoment',
-    message: `${clusterName} cannot be restored to ${sayTarget(target)}: the times of the revisions around it are not recorded. The last good moment before it is revision ${revision}. Nothing was changed.`,
-    nextStep: 'Give a revision instead of a time.',
+    message: `${clusterName} cannot be restored to ${sayTarget(target)}: the times of the revisions around it are not recorded. The closest earlier restorable point is revision ${revision}. Nothing was changed.`,
+    nextStep: 'Specify a revision instead of a time.',
     remedies: [{ kind: 'restoreRevision', revision }],
   });
 }

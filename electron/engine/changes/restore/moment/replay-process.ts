@@ -52,7 +52,7 @@ export function startReplay({ nodeExecutable, nodeBundlePath }: ReplayProgram, c
     }
     const [stderr] = await Promise.all([said, closed]);
     watch?.signal.throwIfAborted();
-    const ended = `it ended with ${child.signalCode ?? child.exitCode}`;
+    const ended = `the process exited with ${child.signalCode ?? child.exitCode}`;
     const cause = notStarted || (child.signalCode === null && stderr.trim().split('\n').at(-1)) || ended;
     throw new FailureError({
       kind: 'notReplayed',
@@ -61,7 +61,7 @@ export function startReplay({ nodeExecutable, nodeBundlePath }: ReplayProgram, c
       stderr,
       message: `This computer could not replay the log: ${cause}. Nothing was changed.`,
       nextStep:
-        'It needs as much memory as a node, and space in the state folder for the log and twice the backup. Make room, then run this again.',
+        'The replay needs as much memory as a node, and space in the state directory for the log and twice the size of the backup. Free up memory or disk space, then run this again.',
     });
   }
 

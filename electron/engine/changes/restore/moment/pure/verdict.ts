@@ -5,7 +5,7 @@ import type { Mark } from './route.ts';
 
 /** An idle cluster archives a segment every ten minutes. The rest allows for transfers and clock skew. */
 const MAX_LAG_MS = 900_000;
-const BACK_UP = 'Test the backups, which takes a new one, and rehearse again.';
+const BACK_UP = 'Run a backup test, which takes a new backup, and rehearse again.';
 
 export interface ClusterFacts {
   readonly generationId: string;
@@ -55,7 +55,7 @@ export function verdictOf(evidence: Evidence): Pick<Rehearsal, 'problems' | 'not
     problems.push({
       kind: 'otherKey',
       message: "The recovery point was not decrypted with the cluster's current encryption keys alone.",
-      nextStep: `Give a current secret key. ${BACK_UP}`,
+      nextStep: `Specify a current secret key. ${BACK_UP}`,
     });
   const lag = lagOf(evidence);
   return { problems: lag ? [...problems, lag] : problems, notes: notesOf(evidence) };
@@ -70,7 +70,7 @@ function overlap(lists: readonly (readonly string[])[]): boolean {
 function lagOf({ cluster, point, destination, nowUnixMs }: Evidence): Problem | null {
   if (cluster === null) return null;
   if (cluster.generationId !== point.generationId) {
-    const message = 'The recovery point is of another generation: the cluster has been restored or recovered.';
+    const message = 'The recovery point is from another generation: the cluster has been restored or recovered.';
     return { kind: 'otherGeneration', message, nextStep: BACK_UP };
   }
   const missing = missingFiles(cluster, { destination, point });
@@ -94,9 +94,11 @@ function notesOf({ cluster, point, isDirectory, seen }: Evidence): string[] {
   if (cluster === null || cluster.revision === null)
     notes.push('The result was not compared with a running cluster, so later writes may be missing.');
   else if (cluster.revision > point.revision)
-    notes.push(`The cluster was at revision ${cluster.revision} when the rehearsal began.`);
+    notes.push(`The cluster was at revision ${cluster.revision} when the rehearsal started.`);
   if (isDirectory && seen.length === 1)
-    notes.push('The directory was read from one machine only, which does not show that it would survive that machine.');
+    notes.push(
+      'The directory was read from one machine only, which does not show that it would survive the loss of that machine.',
+    );
   return notes;
 }
 
