@@ -11,7 +11,9 @@ export const rightNames: Record<Permission['right'], string> = {
 export function scopeName(scope: Scope): string {
   if (scope.kind === 'key') return `the key ${scope.key}`;
   if (scope.kind === 'prefix') return scope.key === '' ? 'all keys' : `keys that start with ${scope.key}`;
-  return scope.end === null ? `keys from ${scope.key} on` : `keys from ${scope.key} to before ${scope.end}`;
+  return scope.end === null
+    ? `keys from ${scope.key} onwards`
+    : `keys from ${scope.key} up to but not including ${scope.end}`;
 }
 
 export function permissionName({ right, scope }: Permission): string {
@@ -42,9 +44,9 @@ export function certificateName({ kind, name }: ListedCertificate): string {
 
 export const certificateStates: Record<ListedCertificate['state'], string> = {
   valid: 'valid',
-  endsSoon: 'ends soon',
+  endsSoon: 'expires soon',
   expired: 'expired',
   notYetValid: 'not valid yet',
-  untrusted: 'of a former CA',
+  untrusted: 'from a former CA',
   damaged: 'damaged',
 };

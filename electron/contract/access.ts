@@ -40,7 +40,7 @@ const accessStateSchema = z.object({
 });
 export type AccessState = z.infer<typeof accessStateSchema>;
 
-const name = z.string().min(1, 'give a name').max(1024);
+const name = z.string().min(1, 'specify a name').max(1024);
 export const accessChangeSchema = z.discriminatedUnion('kind', [
   /** It adds the user root and gives it the role root, if it has to. `hasPassword`: that new user gets one. */
   z.object({ kind: z.literal('authEnable'), hasPassword: z.boolean() }),
@@ -77,8 +77,8 @@ export type AccessQuestion = z.infer<typeof questionSchema>;
 /** bcrypt ignores the rest. */
 const passwordSchema = z
   .string()
-  .min(1, 'give a password')
-  .refine((text) => new TextEncoder().encode(text).length <= 72, 'a password has 72 bytes at most');
+  .min(1, 'specify a password')
+  .refine((text) => new TextEncoder().encode(text).length <= 72, 'a password can be at most 72 bytes long');
 export const passwordProblem = (text: string): string | null =>
   passwordSchema.safeParse(text).error?.issues[0]?.message ?? null;
 
@@ -91,7 +91,7 @@ const orderSchema = questionSchema
   .extend({ password: passwordSchema.nullable(), why: changeSchema.shape.why })
   .refine(
     ({ change, password }) => needsPassword(change) === (password !== null),
-    'give a password exactly if the change sets one',
+    'a password is required if the change sets a password, and is not allowed otherwise',
   );
 export type AccessOrder = z.infer<typeof orderSchema>;
 

@@ -10,9 +10,9 @@ export const addressSchema = z
 
 /** For typed input only, where people add a user or a port by habit. Stored addresses are not checked again. */
 export const givenAddressSchema = addressSchema
-  .regex(/^[^\s@/]+$/, 'give a host name or an IP address without user and port')
+  .regex(/^[^\s@/]+$/, 'specify a host name or an IP address without a user or port')
   // Only an IPv6 address has more than one colon.
-  .regex(/^([^:]*|[0-9a-f:.]*:[0-9a-f:.]*:.*)$/i, 'give the port separately')
+  .regex(/^([^:]*|[0-9a-f:.]*:[0-9a-f:.]*:.*)$/i, 'specify the port separately')
   .refine((address) => addressProblem(address) === null, { error: ({ input }) => addressProblem(String(input)) ?? '' });
 
 /**
@@ -25,11 +25,11 @@ export function addressProblem(address: string): string | null {
   const isDecimal = parts.length === 4 && parts.every((part) => /^\d+$/.test(part) && Number(part) <= 255);
   const plain = isDecimal ? parts.map(Number).join('.') : meantBy(parts);
   if (plain === address) return null;
-  if (plain === null) return `${address} is not an IPv4 address: write four numbers from 0 to 255, such as 10.0.0.11`;
+  if (plain === null) return `${address} is not an IPv4 address: use four numbers from 0 to 255, such as 10.0.0.11`;
   const reason = isDecimal
     ? 'numbers with leading zeros are read as octal'
     : 'an IPv4 address has four decimal numbers';
-  return `write ${plain} instead of ${address}: ${reason}`;
+  return `use ${plain} instead of ${address}: ${reason}`;
 }
 
 /** The address that hexadecimal or fewer than four numbers stand for. null: ambiguous or invalid. */

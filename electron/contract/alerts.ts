@@ -30,11 +30,14 @@ function urlIn(text: string): URL | null {
 export const httpUrlSchema = z
   .string()
   .max(2000)
-  .refine((text) => /^https?:$/.test(urlIn(text)?.protocol ?? ''), 'give a URL that begins with https:// or http://');
+  .refine(
+    (text) => /^https?:$/.test(urlIn(text)?.protocol ?? ''),
+    'specify a URL that starts with https:// or http://',
+  );
 
 export const consoleUrlSchema = httpUrlSchema.refine(
   (text) => !/[?#@]/.test(text),
-  "give the console's address without a token or login, because it appears in every message",
+  "specify the console's address without a token or login, because it appears in every message",
 );
 
 const schemes = {
@@ -64,12 +67,12 @@ const mailText = z.string().max(10_000);
 export const recipientsOfMail = z
   .array(mailText)
   .transform((texts) => mailAddressesIn(texts.join()))
-  .pipe(z.array(mailAddressSchema).min(1, 'give a recipient').max(20, 'give at most 20 recipients'));
+  .pipe(z.array(mailAddressSchema).min(1, 'specify a recipient').max(20, 'specify at most 20 recipients'));
 export const senderOfMail = mailText.transform((text) => mailAddressesIn(text).join()).pipe(mailAddressSchema);
 
 export const headerNameSchema = z
   .string()
-  .regex(/^[\w-]{1,100}$/, "give only the header's name, such as X-Api-Key; its value is the token")
+  .regex(/^[\w-]{1,100}$/, "specify only the header's name, such as X-Api-Key; its value is the token")
   .refine(
     (name) => !/^(host|connection|expect|upgrade|(content|transfer|proxy)-.*)$/i.test(name),
     'this header cannot carry a token',
@@ -94,13 +97,13 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       token: z
         .string()
         .trim()
-        .regex(/^[ -~]{1,8000}$/, 'a token is one line of up to 8,000 ASCII characters')
+        .regex(/^[ -~]{1,8000}$/, 'a token must be a single line of up to 8,000 ASCII characters')
         .optional(),
       header: headerNameSchema.optional(),
     })
     .refine(({ kind, format }) => kind === 'webhook' || format === undefined, {
       path: ['format'],
-      message: 'only a webhook has a format',
+      message: 'a format can only be set for a webhook',
     })
     .refine(({ header, token }) => header === undefined || token !== undefined, {
       path: ['header'],
@@ -108,7 +111,7 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
     })
     .refine(
       ({ url, token, header = 'authorization' }) => !(token && urlIn(url)?.username && /^authorization$/i.test(header)),
-      { path: ['token'], message: 'give either a login in the URL or a token' },
+      { path: ['token'], message: 'specify either a login in the URL or a token' },
     ),
   z
     .object({
@@ -117,10 +120,10 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       to: recipientsOfMail,
       /** Absent: the first of `to`. */
       from: senderOfMail.optional(),
-      smtp: z.string().refine((text) => mailServerIn(text) !== null, `give the mail server as ${SMTP_FORMS}`),
+      smtp: z.string().refine((text) => mailServerIn(text) !== null, `specify the mail server as ${SMTP_FORMS}`),
       user: z
         .string()
-        .regex(/^[^\p{Cc}]{1,254}$/u, 'give the user in one line')
+        .regex(/^[^\p{Cc}]{1,254}$/u, 'specify the user name on a single line')
         .optional(),
       password: z.string().min(1).max(1024).optional(),
     })

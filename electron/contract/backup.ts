@@ -98,7 +98,7 @@ export type ListedBackup = z.infer<typeof listedBackupSchema>;
 /** An absolute path on the engine's computer. On Windows it begins with a drive or a server. */
 export const localPathSchema = z
   .string()
-  .regex(/^(\/|[A-Za-z]:[\\/]|\\\\)/, 'give an absolute path')
+  .regex(/^(\/|[A-Za-z]:[\\/]|\\\\)/, 'specify an absolute path')
   .max(4096);
 
 const restoreRequestSchema = clusterRequestSchema.extend({

@@ -50,7 +50,7 @@ const bundleSchema = happeningsSchema
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
   })
-  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must begin before it ends' })
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must start before it ends' })
   .refine(
     ({ explanations, faults }) =>
       [
@@ -75,9 +75,11 @@ export async function readBundle(file: Blob): Promise<Bundle> {
   const head = headSchema.safeParse(content);
   if (!head.success) throw new Error(NO_BUNDLE);
   if (head.data.version > BUNDLE_FORMAT.version)
-    throw new Error(`The bundle has format ${head.data.version}. It needs a later version of Synod.`);
+    throw new Error(`The bundle uses format version ${head.data.version}. It requires a newer version of Synod.`);
   if (isDeeperThan(MAX_BUNDLE_NESTING, content))
-    throw new Error(`The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} deep.`);
+    throw new Error(
+      `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
+    );
   const parsed = bundleSchema.safeParse(content);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;

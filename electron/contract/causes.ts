@@ -172,10 +172,10 @@ export const explainQuestionSchema = z
     fromUnixMs: moment,
     toUnixMs: moment,
     /** For the times in sentences. Default: the engine's. */
-    timeZone: z.string().max(100).refine(isTimeZone, 'name a time zone such as Europe/Paris or UTC').optional(),
+    timeZone: z.string().max(100).refine(isTimeZone, 'specify a time zone such as Europe/Paris or UTC').optional(),
   })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
-    message: 'the period must not end before it begins',
+    message: 'the period must not end before it starts',
   });
 export type ExplainQuestion = z.infer<typeof explainQuestionSchema>;
 

@@ -79,7 +79,7 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
       clients: report.clients,
     },
     holdings: {
-      title: 'Held by clients',
+      title: 'Resources held by clients',
       headers: ['address', 'certificate', 'user', 'connections', 'watches', 'leases', 'buffered'],
       rows: (report.holdings ?? []).map((one) => [
         one.address,
@@ -125,7 +125,7 @@ export function sizesTable(sizes: PrefixSizes): ClientTable {
 }
 
 function prefixName(prefix: string | null): string {
-  return prefix === null ? '(all others)' : prefix || '(no folder)';
+  return prefix === null ? '(all others)' : prefix || '(no prefix)';
 }
 
 type UsageRow = Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;

@@ -7,7 +7,7 @@ import { clusterIdSchema, nodeIdSchema } from './model.ts';
 const moment = z.number().min(0);
 const periodSchema = z
   .object({ fromUnixMs: moment, toUnixMs: moment })
-  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, 'the period must not end before it begins');
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, 'the period must not end before it starts');
 
 const ofNodes = z.object({ clusterId: clusterIdSchema, /** Default: all. */ nodeId: nodeIdSchema.optional() });
 /** Without a period: about the last minute, as the running nodes count it. With one: from their flight records. */

@@ -21,41 +21,44 @@ import { readDuration } from './quantities.ts';
 export const LEFT_OUT = '/...';
 
 const url = (meaning: string) =>
-  httpUrlSchema.optional().describe(`${meaning} After the host, "${LEFT_OUT}" stands for a secret rest.`);
+  httpUrlSchema.optional().describe(`${meaning} After the host, "${LEFT_OUT}" stands for the secret part of the URL.`);
 
 const receiverEntry = z
   .strictObject({
-    name: receiverNameSchema.optional().describe('Default: its kind.'),
+    name: receiverNameSchema.optional().describe('Name of the receiver. Default: its type.'),
     alertmanager: url('URL of an Alertmanager.'),
     webhook: url('URL of a webhook.'),
-    heartbeat: url('URL that is called while clients are served.'),
+    heartbeat: url('URL that is called regularly while the cluster serves clients.'),
     mail: z
       .union([z.array(z.string()), z.string()])
       .transform((written) => [written].flat())
       .pipe(recipientsOfMail)
       .optional()
-      .describe('Recipients of mail.'),
+      .describe('Email recipients.'),
     smtp: z.string().optional().describe(`The mail server: ${SMTP_FORMS}.`),
-    from: senderOfMail.optional().describe('Sender of mail. Default: the first recipient.'),
-    user: z.string().optional().describe('User at the mail server.'),
+    from: senderOfMail.optional().describe('Email sender. Default: the first recipient.'),
+    user: z.string().optional().describe('User name for the mail server.'),
     'secret-file': z
       .string()
       .optional()
-      .describe('File with the whole URL, or the password. Default: the one that the cluster has.'),
-    format: z.enum(webhookFormats).optional().describe("A webhook's body. Default: chosen by its address."),
+      .describe('File that contains the full URL or the password. Default: the current value.'),
+    format: z.enum(webhookFormats).optional().describe('Format of the webhook body. Default: detected from the URL.'),
     bearer: z.boolean().optional().describe('Send a bearer token.'),
     header: headerNameSchema.optional().describe('Send a token as the value of this header.'),
-    'token-file': z.string().optional().describe('File with the token. Default: the one that the cluster has.'),
-    ca: z.string().optional().describe("CAs for the receiver's TLS: PEM, or the path of such a file."),
+    'token-file': z.string().optional().describe('File that contains the token. Default: the current value.'),
+    ca: z
+      .string()
+      .optional()
+      .describe('CA certificates for verifying the receiver: PEM text, or the path to a PEM file.'),
   })
   .refine((entry) => receiverKinds.filter((kind) => entry[kind] !== undefined).length === 1, {
-    message: 'give each receiver one of alertmanager, webhook, mail and heartbeat',
+    message: 'each receiver needs exactly one of alertmanager, webhook, mail or heartbeat',
   })
   .refine(({ mail, smtp, from, user }) => (mail ? smtp !== undefined : (smtp ?? from ?? user) === undefined), {
-    message: 'mail needs "smtp", and only mail takes "smtp", "from" and "user"',
+    message: 'mail needs "smtp", and only mail accepts "smtp", "from" and "user"',
   })
   .refine(({ mail, format, bearer, header }) => !(mail && (format ?? bearer ?? header)), {
-    message: 'mail takes no "format", "bearer" or "header"',
+    message: 'mail does not accept "format", "bearer" or "header"',
   })
   .refine(({ bearer, header, 'token-file': file }) => (bearer ? !header : header || !file), {
     message: 'a token needs either "bearer: true" or "header"',
@@ -72,7 +75,11 @@ export const alertEntries = z.strictObject({
       return z.NEVER;
     })
     .optional()
-    .describe('How long a problem lasts before it is reported. Default: 10s.'),
-  'console-url': consoleUrlSchema.optional().describe('The served console that messages link to.'),
-  receivers: z.array(receiverEntry).max(MOST_RECEIVERS).optional().describe('[] removes all.'),
+    .describe('How long a problem must last before it is reported. Default: 10s.'),
+  'console-url': consoleUrlSchema.optional().describe('URL of the web console that messages link to.'),
+  receivers: z
+    .array(receiverEntry)
+    .max(MOST_RECEIVERS)
+    .optional()
+    .describe('Alert receivers. An empty list ([]) removes all receivers.'),
 });

@@ -59,7 +59,7 @@ function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>, form
   });
 }
 
-const port = z.int('give a port from 1 to 65535').min(1).max(65535);
+const port = z.int('specify a port from 1 to 65535').min(1).max(65535);
 const fingerprint = readBy<string>(readFingerprint);
 const folder = z
   .string()
@@ -67,9 +67,9 @@ const folder = z
   .pipe(folderSchema);
 
 const nodeEntries = {
-  'peer-port': port.optional().describe('Port between nodes. Default: 2380, or the one that the node has.'),
-  'client-port': port.optional().describe('Port for clients. Default: 2379, or the one that the node has.'),
-  'data-dir': folder.optional().describe('Folder for the data. Default: the standard folder.'),
+  'peer-port': port.optional().describe("Port for traffic between nodes. Default: 2380, or the node's current port."),
+  'client-port': port.optional().describe("Port for clients. Default: 2379, or the node's current port."),
+  'data-dir': folder.optional().describe('Data directory. Default: the standard location.'),
 };
 
 /** The entry for each of a host's further addresses. */
@@ -88,7 +88,9 @@ function networkEntry(field: NetworkField) {
 const labels = z.record(z.string(), word).transform((given, context) => {
   const entries = Object.entries(given);
   const spaced = entries.find((entry) => /[\s,]/.test(entry.join('')));
-  const read = spaced ? `${spaced[0]} has a space or a comma` : readLabels(entries.map((one) => one.join('=')).join());
+  const read = spaced
+    ? `${spaced[0]} contains a space or a comma`
+    : readLabels(entries.map((one) => one.join('=')).join());
   if (typeof read !== 'string') return read;
   context.addIssue(read);
   return z.NEVER;
@@ -96,7 +98,7 @@ const labels = z.record(z.string(), word).transform((given, context) => {
 
 const hostEntry = z
   .strictObject({
-    name: nameSchema.describe('Name in the fleet.'),
+    name: nameSchema.describe('Name of the host in the fleet.'),
     address: givenAddressSchema.optional().describe('Host name or IP address for SSH.'),
     port: port.optional().describe('SSH port.'),
     user: hostAddressSchema.shape.user.optional().describe('Login user.'),
@@ -105,25 +107,27 @@ const hostEntry = z
       .min(1)
       .max(4096)
       // Plans and failures show the path.
-      .refine((path) => !/\n|-----BEGIN/.test(path), 'give the path of the key, not the key itself')
+      .refine((path) => !/\n|-----BEGIN/.test(path), 'specify the path of the key, not the key itself')
       .optional()
-      .describe('Path of the private key; a relative one starts at this file.'),
-    login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in without "key".'),
-    alias: z.string().min(1).max(253).optional().describe('Name in ~/.ssh/config.'),
+      .describe('Path to the private key. A relative path is resolved from the directory of this file.'),
+    login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in if "key" is not set.'),
+    alias: z.string().min(1).max(253).optional().describe('Host alias in ~/.ssh/config.'),
     via: givenJumpsSchema.optional().describe('Jump hosts: [user@]host[:port],… or none or configured.'),
-    transport: transportSchema.optional().describe("Synod's own SSH client, or the system's."),
+    transport: transportSchema
+      .optional()
+      .describe("Which SSH client to use: the built-in client or the system's OpenSSH."),
     fingerprint: fingerprint.optional().describe('The host key, as SHA256:… Only this key is trusted.'),
     'via-fingerprints': z.array(fingerprint).max(20).optional().describe('The host keys of the jump hosts.'),
     'peer-address': networkEntry('peerAddress'),
     'client-address': networkEntry('clientAddress'),
     'listen-peer': networkEntry('listenPeer'),
     'listen-client': networkEntry('listenClient'),
-    labels: labels.optional().describe('Such as rack and site.'),
+    labels: labels.optional().describe('Host labels, such as rack and site.'),
     ...nodeEntries,
   })
   .refine(({ key, login }) => key === undefined || login === undefined, {
     path: ['login'],
-    message: 'give either "key" or "login"',
+    message: 'specify either "key" or "login"',
   });
 export type HostEntry = z.output<typeof hostEntry>;
 
@@ -161,7 +165,10 @@ interface Configured {
 const settingEntries = z
   .strictObject({
     heartbeat: timeout(timeoutBounds.heartbeatMs, 'How often the leader contacts the other nodes.'),
-    'election-timeout': timeout(timeoutBounds.electionTimeoutMs, 'How long the leader may be silent.'),
+    'election-timeout': timeout(
+      timeoutBounds.electionTimeoutMs,
+      'How long the leader may be silent before an election starts.',
+    ),
     ...Object.fromEntries(settingNames.map((name) => [entryOfSetting(name), settingEntry(name)])),
   })
   .transform((given, context): Configured => {
@@ -188,19 +195,25 @@ export function settingEntriesOf(
 
 const hostEntries = z
   .array(z.union([nameSchema.transform((name): HostEntry => ({ name })), hostEntry]))
-  .min(1, 'give at least one host')
-  .max(MAX_HOSTS, `a cluster has ${MAX_HOSTS} hosts at most`)
+  .min(1, 'specify at least one host')
+  .max(MAX_HOSTS, `a cluster can have at most ${MAX_HOSTS} hosts`)
   .superRefine((hosts, context) => {
     for (const [at, { name }] of hosts.entries())
       if (hosts.findIndex((other) => other.name === name) < at)
-        context.addIssue({ code: 'custom', path: [at], message: `${name} is listed twice; a host carries one node` });
+        context.addIssue({
+          code: 'custom',
+          path: [at],
+          message: `${name} is listed twice; a host can run only one node of a cluster`,
+        });
   });
 
 const backupEntries = z.strictObject({
-  keep: readBy<Keep>((text) => readKeep(text) ?? { message: `give ${KEEP_FORMS}` })
+  keep: readBy<Keep>((text) => readKeep(text) ?? { message: `specify ${KEEP_FORMS}` })
     .optional()
-    .describe(`Keep one for each of so many ${KEEP_FORMS}. Default: ${showKeep()}.`),
-  'encrypt-to': recipientsSchema.optional().describe('Public keys of age. []: not encrypted.'),
+    .describe(`Retention: keep one backup per period for this many ${KEEP_FORMS}. Default: ${showKeep()}.`),
+  'encrypt-to': recipientsSchema
+    .optional()
+    .describe('The age public keys to encrypt backups to. An empty list ([]) disables encryption.'),
   to: z
     .string()
     .overwrite((place) => place.replace(/\/+$/, ''))
@@ -208,45 +221,63 @@ const backupEntries = z.strictObject({
       (place) =>
         place === 'off' ||
         [folderStoreSchema.shape.path, s3StoreSchema.shape.url].some((form) => form.safeParse(place).success),
-      'give https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
+      'specify https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
     )
     .optional()
-    .describe('A URL of S3, or a directory shared by all hosts. "off": on the hosts only.'),
-  's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The id of the access key.'),
-  's3-secret-file': z.string().min(1).max(4096).optional().describe('A file with its secret key. Default: as it is.'),
+    .describe(
+      'Backup destination: an S3 URL, or a directory shared by all hosts. "off" keeps backups on the hosts only.',
+    ),
+  's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The S3 access key ID.'),
+  's3-secret-file': z
+    .string()
+    .min(1)
+    .max(4096)
+    .optional()
+    .describe('File that contains the S3 secret key. Default: the current value.'),
   's3-session-token-file': z
     .string()
     .min(1)
     .max(4096)
     .optional()
-    .describe('A file with the session token of a temporary login.'),
-  's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: from the address or the server.'),
-  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's CA: a path, or PEM."),
+    .describe('File that contains the session token for temporary credentials.'),
+  's3-region': s3StoreSchema.shape.region
+    .unwrap()
+    .optional()
+    .describe('The S3 region. Default: detected from the address or the server.'),
+  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's CA certificate: a file path or PEM text."),
   's3-sse': z
     .enum([...SSE_ALGORITHMS, 'off'])
     .optional()
-    .describe('The server-side encryption that uploads request.'),
+    .describe('The server-side encryption to request for uploads.'),
   's3-sse-kms-key-id': s3StoreSchema.shape.sseKmsKeyId.describe('The KMS key for server-side encryption.'),
 });
 
 export const clusterFileSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the cluster.'),
-    place: placeSchema.default('home').describe("Install in the login's home, or in system folders. Cannot change."),
+    place: placeSchema
+      .default('home')
+      .describe("Installation mode: the login user's home directory, or system directories. Cannot be changed later."),
     ...nodeEntries,
-    ca: nameSchema.optional().describe('The intermediate that signs the certificates that nodes show to clients.'),
+    ca: nameSchema
+      .optional()
+      .describe('The intermediate CA that signs the certificates that nodes present to clients.'),
     'client-cas': z
       .array(z.string().min(1))
       .max(CLIENT_CAS_AT_MOST)
       .optional()
-      .describe('Further CAs whose clients are admitted, each a path or a certificate.'),
-    hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
+      .describe('Additional CAs to trust for client certificates. Each entry is a file path or a certificate.'),
+    hosts: hostEntries.describe(
+      'One node runs on each host. A plain name refers to a host in the fleet or ~/.ssh/config.',
+    ),
     settings: settingEntries
       .prefault({})
-      .describe('A setting that is left out has its default. Only record-changes stays as it is.'),
-    proxy: proxyEntry.optional().describe('The HTTP proxy for alerts and S3, or "off". Left out: as it is.'),
-    alerts: alertEntries.optional().describe('Where the nodes send alerts. Left out: as it is.'),
-    backups: backupEntries.optional().describe('Scheduled backups. Without this section, they stay as they are.'),
+      .describe('Omitted settings use their defaults, except record-changes, which keeps its current value.'),
+    proxy: proxyEntry
+      .optional()
+      .describe('The HTTP proxy for alerts and S3, or "off". If omitted, the current settings are kept.'),
+    alerts: alertEntries.optional().describe('Where the nodes send alerts. If omitted, the current settings are kept.'),
+    backups: backupEntries.optional().describe('Scheduled backups. If omitted, the current settings are kept.'),
   })
   .meta({ title: 'Synod cluster file' });
 export type ClusterFile = z.output<typeof clusterFileSchema>;

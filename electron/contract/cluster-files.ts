@@ -50,7 +50,9 @@ export type FilePlan = z.infer<typeof filePlanSchema>;
 export const hasNothingToDo = ({ steps, newHosts }: FilePlan): boolean => steps.length + newHosts.length === 0;
 
 export function describeSecretFiles({ secretFiles = [] }: FilePlan): string[] {
-  return secretFiles.map(({ path, goesTo }) => `The secret in ${path} goes to the hosts, which use it at ${goesTo}.`);
+  return secretFiles.map(
+    ({ path, goesTo }) => `The secret in ${path} is sent to the hosts, which use it for ${goesTo}.`,
+  );
 }
 
 /** Those that read a file fail with `badClusterFile`. */

@@ -97,7 +97,7 @@ export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
 /** It names files, too. It cannot be the console's name, which has a colon. */
 export const certificateUserSchema = z
   .string()
-  .regex(/^\w[\w.@-]{0,63}$/, 'up to 64 letters, digits and _ . @ -, beginning with a letter or digit');
+  .regex(/^\w[\w.@-]{0,63}$/, 'use up to 64 letters, digits and _ . @ -, starting with a letter or digit');
 
 /** What was shown to the operator. Missing: the cluster as it is when the work begins. */
 const consent = consentSchema.optional();
@@ -115,7 +115,7 @@ export const clusterCalls = {
         name: nameSchema,
         plan: z
           .string()
-          .regex(/^[0-9a-f]{4,64}$/, 'give the hash of the plan, or at least its first 4 characters')
+          .regex(/^[0-9a-f]{4,64}$/, 'specify the hash of the plan, or at least its first 4 characters')
           .nullable(),
         why: z.string().max(500).nullable(),
         consent,

@@ -2,30 +2,31 @@
 import type { DeliveryCause } from '../../cluster-node/shared/contract/services/alerts.ts';
 
 const again = (how: string) => `Remove the receiver, and add it again with ${how}.`;
-const CHECK = 'Check the receiver and the way to it, then test it.';
+const CHECK = 'Check the receiver and the network path to it, then test the receiver.';
 const NO_WAY =
-  "Check its address and the host's network. If HTTP leaves it only through a proxy, set the cluster's proxy.";
+  "Check the receiver's address and the host's network. If outbound HTTP must go through a proxy, set the cluster's proxy.";
 
 const advice: Readonly<Record<DeliveryCause, string>> = {
   unknownName: NO_WAY,
   unreachable: NO_WAY,
-  refused: 'Check that it runs, and listens on this port.',
+  refused: 'Check that the receiver is running and listening on this port.',
   silent: CHECK,
   closed: CHECK,
   unknown: CHECK,
-  waiting: 'The node goes on waiting, and the status shows a failure. A mail server on port 465 needs smtps://.',
-  untrusted: again('the CA that has signed its certificate'),
+  waiting: 'The node continues to wait, and the status shows a failure. A mail server on port 465 needs smtps://.',
+  untrusted: again('the CA that signed its certificate'),
   wrongName: again('a name that is in its certificate'),
   expired: "Renew the receiver's certificate, or correct the host's clock.",
   notTls: again('the scheme and the port that its server uses'),
   token: again('a token that it accepts'),
-  wrongUrl: again('its exact URL, because nodes follow no redirect'),
+  wrongUrl: again('its exact URL, because nodes do not follow redirects'),
   wrongFormat: again('the format of its chat tool'),
   mailLogin: again('a user and a password that the server accepts'),
   mailAddresses: 'Check the recipients, and that the server relays for this sender and host.',
-  proxyUnreachable: "Check that the proxy runs, or correct it in the cluster's settings.",
+  proxyUnreachable: "Check that the proxy is running, or correct it in the cluster's settings.",
   proxyLogin: "Set the proxy's user and password in the cluster's settings.",
-  proxyRefused: "Check that the proxy allows and reaches the receiver, or add it to the proxy's exceptions.",
+  proxyRefused:
+    "Check that the proxy allows and can reach the receiver, or add the receiver to the proxy's exceptions.",
 };
 
 export function deliveryAdvice(cause: DeliveryCause = 'unknown'): string {

@@ -47,8 +47,8 @@ export function readSetting(
   return unit === 'ms' ? readDuration(text, { bare, min, max, step: 1 }) : readPercent(text, { bare: '%', min, max });
 }
 
-export const ABOUT_CLIENTS = 'only clients at these addresses, networks or hosts, separated by commas';
-export const ABOUT_LAYER = 'where a fault of clients acts; default: in the kernel if Synod has root';
+export const ABOUT_CLIENTS = 'affect only clients at these addresses, networks or hosts, separated by commas';
+export const ABOUT_LAYER = 'where a client fault is injected; default: in the kernel if Synod has root access';
 
 /** An empty text is refused: a script's unset variable must not select all clients. */
 export function readClients(text: string): string[] | Unreadable {
@@ -56,7 +56,7 @@ export function readClients(text: string): string[] | Unreadable {
   if (clientsSchema.safeParse(clients).success) return clients;
   return {
     kind: 'malformed',
-    message: 'write up to 64 addresses, networks or hosts, such as 10.0.0.7, 10.1.0.0/16, db1',
+    message: 'specify up to 64 addresses, networks or hosts, such as 10.0.0.7, 10.1.0.0/16, db1',
   };
 }
 

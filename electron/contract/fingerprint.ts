@@ -13,7 +13,7 @@ export function readFingerprint(typed: string): string | Unreadable {
   const isMd5 = /^(MD5:)?([\da-f]{2}:){15}[\da-f]{2}$/i.test(text);
   return {
     kind: 'malformed',
-    message: `${isMd5 ? 'This is an MD5 fingerprint. ' : ''}Give "SHA256:" and 43 characters, as printed on the host by "ssh-keygen -E sha256 -lf /etc/ssh/ssh_host_ed25519_key.pub"`,
+    message: `${isMd5 ? 'This is an MD5 fingerprint. ' : ''}Specify "SHA256:" followed by 43 characters, as printed on the host by "ssh-keygen -E sha256 -lf /etc/ssh/ssh_host_ed25519_key.pub"`,
   };
 }
 

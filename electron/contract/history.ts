@@ -24,7 +24,7 @@ export const historyQuestionSchema = z
     message: "the mean is only available from Synod's own history",
   })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
-    message: 'the period must not end before it begins',
+    message: 'the period must not end before it starts',
   });
 export type HistoryQuestion = z.infer<typeof historyQuestionSchema>;
 
@@ -88,7 +88,7 @@ export const prometheusUrlSchema = z
   .url({ protocol: /^https?$/ })
   .max(500)
   .refine((text) => URL.canParse(text) && new URL(text).username === '' && new URL(text).password === '', {
-    message: 'give the address without user and password',
+    message: 'specify the address without a user or password',
   });
 
 export const historyCatalogueSchema = z.object({

@@ -14,15 +14,15 @@ it.each([
 });
 
 it.each([
-  ['ops@db1', /without user and port/],
-  ['db1:2222', /give the port separately/],
-  ['[192.0.2.11]:22', /give the port separately/],
-  ['ssh://db1', /without user and port/],
-  ['010.077.0.15', /write 10\.77\.0\.15 instead/],
-  ['10.77.0.08', /write 10\.77\.0\.8 instead/],
-  ['0x0a4d000f', /write 10\.77\.0\.15 instead/],
-  ['172818447', /write 10\.77\.0\.15 instead/],
-  ['10.77.15', /write 10\.77\.0\.15 instead/],
+  ['ops@db1', /without a user or port/],
+  ['db1:2222', /specify the port separately/],
+  ['[192.0.2.11]:22', /specify the port separately/],
+  ['ssh://db1', /without a user or port/],
+  ['010.077.0.15', /use 10\.77\.0\.15 instead/],
+  ['10.77.0.08', /use 10\.77\.0\.8 instead/],
+  ['0x0a4d000f', /use 10\.77\.0\.15 instead/],
+  ['172818447', /use 10\.77\.0\.15 instead/],
+  ['10.77.15', /use 10\.77\.0\.15 instead/],
   ['010.77.15', /four numbers from 0 to 255/],
   ['10.77.0.256', /four numbers from 0 to 255/],
 ])('refuses %s and says what to write', (written, reason) => {
@@ -33,7 +33,7 @@ it('checks the addresses of jump hosts, too', () => {
   const problemOf = (jumps: string) => givenJumpsSchema.safeParse(jumps).error?.issues[0]?.message ?? null;
   expect(['none', 'gate', 'ops@10.77.0.12:22,[::1]:22', '[fe80::10]'].map(problemOf)).toEqual([null, null, null, null]);
   for (const jumps of ['010.77.0.12', 'gate,ops@010.77.0.12:22', 'ssh://ops@010.77.0.12'])
-    expect(problemOf(jumps)).toMatch(/write 10\.77\.0\.12 instead/);
+    expect(problemOf(jumps)).toMatch(/use 10\.77\.0\.12 instead/);
 });
 
 it('refuses a password in a jump host, and does not repeat it', () => {

@@ -73,13 +73,16 @@ export type NodeWatch = z.infer<typeof nodeWatchSchema>;
 
 export function describeWatch({ node, cluster, sendsAlerts, report }: NodeWatch): string {
   const who = `${node} of ${cluster}`;
-  if (report === null) return `What ${who} watches is unknown: it does not answer, or runs an earlier release.`;
+  if (report === null)
+    return `It is unknown what ${who} monitors: the node does not respond or runs an earlier release.`;
   const { drives, unknown } = report.smart;
-  const smart = drives === 0 ? '' : `, and SMART of ${drives === 1 ? 'one drive' : `${drives} drives`}`;
+  const smart = drives === 0 ? '' : `, and the SMART data of ${drives === 1 ? 'one drive' : `${drives} drives`}`;
   return [
-    `${who} watches its disk space, the storage, network cards, memory errors and temperatures that the kernel shows${smart}.`,
-    ...(unknown === null ? [] : [`${drives === 0 ? 'SMART is not read' : 'Some drives give no SMART'}: ${unknown}.`]),
-    sendsAlerts ? 'Critical findings are sent as alerts.' : `Nobody is told: ${cluster} has no receiver for alerts.`,
+    `${who} monitors its disk space and the storage devices, network interfaces, memory errors and temperatures that the kernel reports${smart}.`,
+    ...(unknown === null
+      ? []
+      : [`${drives === 0 ? 'SMART data is not read' : 'Some drives report no SMART data'}: ${unknown}.`]),
+    sendsAlerts ? 'Critical findings are sent as alerts.' : `No alerts are sent: ${cluster} has no alert receiver.`,
   ].join(' ');
 }
 

@@ -45,6 +45,6 @@ export function leftOut(skipped: readonly SkippedHost[]): { sentence: string; fa
     const names = same.map(({ alias }) => alias);
     const some = names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names;
     const who = `${listed(some)} ${names.length === 1 ? 'is' : 'are'}`;
-    return same.slice(0, 1).map(({ failure }) => ({ sentence: `${who} left out: ${failure.message}`, failure }));
+    return same.slice(0, 1).map(({ failure }) => ({ sentence: `${who} skipped: ${failure.message}`, failure }));
   });
 }

@@ -15,14 +15,14 @@ export type NetworkField = keyof HostNetwork;
 export const networkFields = hostNetworkSchema.keyof().options;
 
 const listenSchema = givenAddressSchema
-  .refine((text) => nodeAddressSchema.safeParse(text).success, 'give one host name or IP address')
+  .refine((text) => nodeAddressSchema.safeParse(text).success, 'specify one host name or IP address')
   .refine(
     (text) => !text.includes(':') || URL.canParse(`http://[${text}]`),
-    'give a valid IPv6 address without a zone',
+    'specify a valid IPv6 address without a zone',
   );
 const toldSchema = listenSchema.refine(
   (text) => !isWildcard(text),
-  'nobody can connect to that address; a node can only listen on it',
+  'that address can only be used for listening, not for connecting',
 );
 
 /** For typed input. */
@@ -45,17 +45,17 @@ export type NetworkChange = z.infer<typeof networkChangeSchema>;
 
 /** `standard`: what counts while the field is absent. */
 export const networkTexts: Readonly<Record<NetworkField, Record<'label' | 'meaning' | 'standard', string>>> = {
-  peerAddress: { label: 'Peer address', meaning: 'where peers reach the node', standard: 'the address for SSH' },
+  peerAddress: { label: 'Peer address', meaning: 'where peers reach the node', standard: 'the SSH address' },
   clientAddress: { label: 'Client address', meaning: 'where clients reach the node', standard: 'the peer address' },
   listenPeer: {
     label: 'Listen for peers',
-    meaning: 'where the node listens for peers, or 0.0.0.0 or :: for everywhere',
+    meaning: 'where the node listens for peers, or 0.0.0.0 or :: for all interfaces',
     standard: 'the peer address',
   },
   listenClient: {
     label: 'Listen for clients',
-    meaning: 'where the node listens for clients, or 0.0.0.0 or :: for everywhere',
-    standard: 'the client address if one is set, else as for peers',
+    meaning: 'where the node listens for clients, or 0.0.0.0 or :: for all interfaces',
+    standard: 'the client address if one is set, otherwise the listen address for peers',
   },
 };
 

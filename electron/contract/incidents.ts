@@ -89,7 +89,7 @@ export type Note = z.infer<typeof noteSchema>;
 
 export const clusterPeriodSchema = z
   .object({ clusterId: clusterIdSchema, fromUnixMs: momentSchema.int(), toUnixMs: momentSchema.int() })
-  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must begin before it ends' });
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must start before it ends' });
 export type ClusterPeriod = z.infer<typeof clusterPeriodSchema>;
 
 /** A cluster's nodes and hosts, as far as charts and journal need them. */

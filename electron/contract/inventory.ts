@@ -9,7 +9,7 @@ import { failureSchema, hostAddressSchema } from './model.ts';
 const pathSchema = z
   .string()
   .max(4096)
-  .regex(/^([/~\\]|[a-z]:)/i, 'give a path that begins with / or ~');
+  .regex(/^([/~\\]|[a-z]:)/i, 'specify a path that starts with / or ~');
 
 const VARIABLE = /^[A-Za-z_]\w{0,99}$/;
 
@@ -24,10 +24,10 @@ export function readLabelSources(text: string): Map<string, string> | string {
     const key = label.toLowerCase();
     if (more.length > 0 || !labelKeySchema.safeParse(key).success || !VARIABLE.test(variable))
       return `write "${word}" as LABEL=VARIABLE, such as site=datacenter`;
-    if (variable.startsWith('ansible_')) return `${variable} is a variable of Ansible itself, and may be a secret`;
+    if (variable.startsWith('ansible_')) return `${variable} is a built-in Ansible variable and may contain a secret`;
     sources.set(key, variable);
   }
-  return sources.size > MOST_LABELS ? `a host has at most ${MOST_LABELS} labels` : sources;
+  return sources.size > MOST_LABELS ? `a host can have at most ${MOST_LABELS} labels` : sources;
 }
 
 export const inventoryRequestSchema = z.object({

@@ -17,9 +17,9 @@ it.each([
   ['"k4000"', '"k\\q"', 'not valid JSON at line 16005. Look'],
   ['"k4000"', '['.repeat(200), 'at line 16005. The value there is too large or too deeply nested'],
   ['"k4000"', '4000', 'Entry 4001 of "keys", on line 16007, is not valid'],
-  ['"k4000"', '"\\\\x6b7"', 'The key k7 is in the file twice'],
-  ['"version": 1', '"version": 2', 'not an export'],
-  ['"version": 1', '"version": 1, "keys": []', 'not an export'],
+  ['"k4000"', '"\\\\x6b7"', 'The key k7 appears twice in the file'],
+  ['"version": 1', '"version": 2', 'not a key export'],
+  ['"version": 1', '"version": 1, "keys": []', 'not a key export'],
   ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Look'],
 ])('refuses a file that has %s replaced (%#)', async (right, wrong, message) => {
   const validating = validateKeyFile(sourceOf(text.replace(right, wrong).replaceAll('\n', '\r\n')));
@@ -74,13 +74,13 @@ it(`accepts and refuses what JSON.parse does (seed ${seed})`, async () => {
 const fileOf = (entries: unknown[]) => Buffer.from(JSON.stringify({ format: 'synod-keys', version: 1, keys: entries }));
 
 it.each([
-  [Buffer.from('{"keys":[{"value":"secret'), /^The file is not valid JSON at line 1. It may be cut off.$/],
+  [Buffer.from('{"keys":[{"value":"secret'), /^The file is not valid JSON at line 1. The file may be truncated.$/],
   [
     Buffer.from('{"keys":[{"key":"a","value":"secret"},\n]}\n'),
     /^The file is not valid JSON at line 2. .* for a missing or extra comma/,
   ],
   [Buffer.from('\n'), /^The file is empty.$/],
-  [Buffer.from('{"kvs":[]}'), /not an export of keys/],
+  [Buffer.from('{"kvs":[]}'), /not a key export/],
   [fileOf([{ key: 'a' }]), /Entry 1 .*either "value" or "base64"/],
   [
     fileOf([
@@ -94,9 +94,9 @@ it.each([
       { key: 'a', value: '' },
       { key: '\\x61', value: '' },
     ]),
-    /a is in the file twice/,
+    /a appears twice in the file/,
   ],
-  [fileOf([{ key: 'a', value: '\ud800' }]), /half a character/],
+  [fileOf([{ key: 'a', value: '\ud800' }]), /unpaired Unicode surrogate/],
 ])('refuses a bad file %#', async (file, reason) => {
   await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
 });

@@ -38,7 +38,7 @@ export interface ValidatedFile {
 export async function validateKeyFile(source: FileSource): Promise<ValidatedFile> {
   if (source.size > MAX_KEY_FILE_BYTES)
     throw new KeyFileError(
-      `The file has ${formatBytes(source.size)}, and the limit is ${formatBytes(MAX_KEY_FILE_BYTES)}. Export smaller prefixes.`,
+      `The file is ${formatBytes(source.size)}, and the limit is ${formatBytes(MAX_KEY_FILE_BYTES)}. Export smaller prefixes.`,
     );
   const fingerprints = new Float64Array(Math.ceil(source.size / MIN_ENTRY_BYTES));
   let [count, leased] = [0, 0];
@@ -59,7 +59,7 @@ export async function validateKeyFile(source: FileSource): Promise<ValidatedFile
 async function refuseDuplicates(source: FileSource, suspects: ReadonlySet<number>): Promise<void> {
   const seen = new Set<string>();
   for await (const { key } of pairsIn(source)) {
-    if (seen.has(key)) throw new KeyFileError(`The key ${key} is in the file twice.`);
+    if (seen.has(key)) throw new KeyFileError(`The key ${key} appears twice in the file.`);
     if (suspects.has(fingerprint(key))) seen.add(key);
   }
 }
@@ -75,8 +75,8 @@ export function fingerprint(text: string): number {
 }
 
 const HINTS: Record<JsonError['kind'], string> = {
-  syntax: 'Look there, and at the end of the previous line, for a missing or extra comma or quote, or a comment.',
-  cutOff: 'It may be cut off.',
+  syntax: 'Check that line and the end of the previous line for a missing or extra comma or quote, or a comment.',
+  cutOff: 'The file may be truncated.',
   tooLarge: 'The value there is too large or too deeply nested, or it is never closed.',
 };
 
@@ -85,7 +85,7 @@ export async function* pairsIn(source: FileSource): AsyncGenerator<Pair, void> {
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   const missing = new Map<unknown, unknown>(Object.entries({ format: KEY_FILE_FORMAT, version: 1, keys: [] }));
   const notAnExport = new KeyFileError(
-    `The file is not an export of keys: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one list "keys".`,
+    `The file is not a key export: it needs "format": "${KEY_FILE_FORMAT}", "version": 1 and one "keys" list.`,
   );
   try {
     if ((await json.peek()) === undefined) throw new KeyFileError('The file is empty.');
@@ -131,10 +131,10 @@ function pairOf(entry: unknown, place: () => string): Pair {
   const bytes = keyBytes(key);
   if (bytes === null) throw wrong(String.raw`in a key, write a backslash as \\ and a byte as \x with two hex digits`);
   if ((value === undefined) === (base64 === undefined)) throw wrong('it needs either "value" or "base64"');
-  if (/\p{Surrogate}/u.test(`${key} ${value}`)) throw wrong('it has half a character');
+  if (/\p{Surrogate}/u.test(`${key} ${value}`)) throw wrong('it contains an unpaired Unicode surrogate');
   const encoded = base64 ?? base64OfBytes(new TextEncoder().encode(value));
   const valueBytes = Math.floor((encoded.replace(/=+$/, '').length * 3) / 4);
   if (bytes.length + valueBytes > MOST_REQUEST_BYTES)
-    throw wrong(`a node accepts ${formatBytes(MOST_REQUEST_BYTES)} at most`);
+    throw wrong(`a node accepts at most ${formatBytes(MOST_REQUEST_BYTES)}`);
   return { key: keyText(bytes), value: encoded, lease };
 }

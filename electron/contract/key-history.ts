@@ -48,7 +48,7 @@ export const diffMarks = { same: '  ', removed: '- ', added: '+ ', gap: '… ' }
 /** What to say if a difference has no lines. */
 export function withoutLines({ missingAt }: ValueDiff): string {
   if (missingAt === undefined) return 'The values are the same.';
-  return `The key does not exist at revision ${missingAt}. At the other one, its value is empty.`;
+  return `The key does not exist at revision ${missingAt}. At the other revision, its value is empty.`;
 }
 
 const keyRestoreSchema = changeSchema.extend({
@@ -64,8 +64,8 @@ export type KeyRestore = z.infer<typeof keyRestoreSchema>;
 export function leaseWarnings(restored: { lease: string | null }, now: { lease: string | null } | undefined): string[] {
   const lease = now?.lease ?? null;
   if (lease === restored.lease) return [];
-  if (lease === null) return ['It had a lease. It comes back without one, and so does not expire.'];
-  return [`The key keeps its present lease ${lease}, and is deleted when that ends.`];
+  if (lease === null) return ['The key had a lease. It is restored without a lease, so it will not expire.'];
+  return [`The key keeps its current lease ${lease}, and is deleted when the lease expires.`];
 }
 
 export const keyHistoryCalls = {

@@ -8,7 +8,7 @@ import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts
 /** Written like a key. ASCII letters match in either case. */
 export const searchTextSchema = prefixSchema.refine(
   (text) => (keyBytes(text)?.length ?? 0) <= SHOWN_BYTES,
-  'search for at most 2,048 bytes',
+  'the search text can be at most 2,048 bytes long',
 );
 /** `next` of the answer before. It is not a key in the form of `keyText`. null: from the beginning. */
 export const cursorSchema = z.base64().nullable();

@@ -121,10 +121,10 @@ export const keysLeft = (tallies: UndoTallies): number => sumOf(tallies, leftFat
 
 /** Why keys are left alone. Each follows "3 keys". */
 export const leftBecause = {
-  writtenSince: 'written or deleted again since',
-  lock: 'of a lock or an election',
-  liveLease: 'with a live lease',
-  deadLease: 'whose lease has ended',
+  writtenSince: 'written or deleted again since then',
+  lock: 'used by a lock or an election',
+  liveLease: 'with an active lease',
+  deadLease: 'whose lease has expired or was revoked',
   tooLarge: 'too large for a request',
 } as const satisfies Record<(typeof leftFates)[number], string>;
 
@@ -132,7 +132,7 @@ export const leftBecause = {
 export function leftAlone(tallies: UndoTallies): string[] {
   return leftFates
     .filter((fate) => tallies[fate].count > 0)
-    .map((fate) => `Left alone: ${keyCount(tallies[fate].count)} ${leftBecause[fate]} (${examplesOf(tallies[fate])}).`);
+    .map((fate) => `Skipped: ${keyCount(tallies[fate].count)} ${leftBecause[fate]} (${examplesOf(tallies[fate])}).`);
 }
 
 const EXAMPLE_LENGTH = 100;

@@ -16,10 +16,10 @@ export const prefixSchema = z
   .string()
   .max(8192)
   .refine((text) => keyBytes(text) !== null, String.raw`write a backslash as \\ and a byte as \x with two hex digits`);
-export const keySchema = prefixSchema.min(1, 'give a key of at least one character');
+export const keySchema = prefixSchema.min(1, 'specify a key of at least one character');
 
 export const patternsSchema = z
-  .array(prefixSchema.refine((pattern) => patternProblem(pattern) === null, 'give a valid glob'))
+  .array(prefixSchema.refine((pattern) => patternProblem(pattern) === null, 'specify a valid glob'))
   .max(MAX_PATTERNS);
 
 /** Lets a call read compacted history from the archived log. `identity`: the text of age's file of secret keys. */
@@ -107,7 +107,7 @@ export const changeSchema = z.object({
   why: z.string().max(500).nullable(),
 });
 const keyPutSchema = changeSchema.extend({
-  value: z.base64().max(Math.ceil(MAX_VALUE_BYTES / 3) * 4, 'give 1.5 MiB at most'),
+  value: z.base64().max(Math.ceil(MAX_VALUE_BYTES / 3) * 4, 'a value can be at most 1.5 MiB'),
   /** `modRevision` that the operator saw. 0: there was no such key. */
   seenRevision: z.number().int().min(0),
 });

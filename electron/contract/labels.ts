@@ -6,11 +6,14 @@ export const MOST_LABELS = 8;
 
 export const labelKeySchema = z
   .string()
-  .regex(/^[a-z][a-z0-9_-]{0,31}$/, 'a key is a lower-case letter and up to 31 more letters, digits, "_" or "-"');
+  .regex(
+    /^[a-z][a-z0-9_-]{0,31}$/,
+    'a key must be a lower-case letter followed by up to 31 more letters, digits, "_" or "-"',
+  );
 
 export const labelsSchema = z
   .record(labelKeySchema, labelValueSchema)
-  .refine((labels) => Object.keys(labels).length <= MOST_LABELS, `a host has at most ${MOST_LABELS} labels`);
+  .refine((labels) => Object.keys(labels).length <= MOST_LABELS, `a host can have at most ${MOST_LABELS} labels`);
 export type Labels = z.infer<typeof labelsSchema>;
 
 /** An absent key stays as it is, and null removes it. */
@@ -59,9 +62,9 @@ export function readLabels(text: string): Labels | string {
     const [, key, value] = /^([^=]*)=(.*)$/.exec(word) ?? [];
     if (key === undefined || value === undefined) return `write "${word}" as KEY=VALUE, such as rack=r1`;
     const { error } = z.tuple([labelKeySchema, labelValueSchema]).safeParse([key, value]);
-    if (error) return `"${word}" is no label: ${error.issues[0]?.message}`;
-    if ((found.get(key) ?? value) !== value) return `${key} is given twice`;
+    if (error) return `"${word}" is not a valid label: ${error.issues[0]?.message}`;
+    if ((found.get(key) ?? value) !== value) return `${key} is specified twice`;
     found.set(key, value);
   }
-  return found.size > MOST_LABELS ? `a host has at most ${MOST_LABELS} labels` : Object.fromEntries(found);
+  return found.size > MOST_LABELS ? `a host can have at most ${MOST_LABELS} labels` : Object.fromEntries(found);
 }

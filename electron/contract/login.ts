@@ -18,7 +18,7 @@ export const jumpsSchema = z
   .max(1000)
   .regex(
     /^(none|[^\s,;|&$`'"<>\\-][^\s,;|&$`'"<>\\]*(,[^\s,;|&$`'"<>\\-][^\s,;|&$`'"<>\\]*)*)$/,
-    'give jump hosts as [user@]host[:port],…',
+    'specify jump hosts as [user@]host[:port],…',
   );
 
 /** For typed input only. Stored jump hosts are not checked again. */
@@ -29,7 +29,7 @@ export const givenJumpsSchema = jumpsSchema.refine((jumps) => jumpProblem(jumps)
 function jumpProblem(jumps: string): string | null {
   // It would be stored and shown as a part of the user's name.
   if (jumps.split(',').some((jump) => /:.*@/.test(jump.replace(/^ssh:\/\//i, ''))))
-    return 'give the jump host without a password: Synod asks for one if it is needed';
+    return 'specify the jump host without a password: Synod prompts for the password if it is needed';
   const addresses = jumps.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/gi, ''));
   return addresses.map(addressProblem).find((problem) => problem !== null) ?? null;
 }

@@ -25,7 +25,7 @@ export const rebootSchema = z.object({
     .trim()
     .min(1)
     .max(8000)
-    .refine((text) => !text.includes('\0'), 'a command cannot hold a NUL')
+    .refine((text) => !text.includes('\0'), 'a command cannot contain a NUL character')
     .nullable()
     .default(null),
   /** Each host's maintenance, and the limit of the command. */

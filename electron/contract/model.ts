@@ -30,24 +30,31 @@ export { formatBallot } from '../../cluster-node/shared/contract/cluster/ballot.
 export type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
 export type { NodeSample } from '../../cluster-node/shared/contract/calls/sample.ts';
 
-export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host id is "h-" and 8 letters or digits');
-export const clusterIdSchema = z.string().regex(/^c-[a-z0-9]{8}$/, 'a cluster id is "c-" and 8 letters or digits');
-export const nodeIdSchema = z.string().regex(/^n-[a-z0-9]{8}$/, 'a node id is "n-" and 8 letters or digits');
-export const operationIdSchema = z.string().regex(/^o-[a-z0-9]{8}$/, 'an operation id is "o-" and 8 letters or digits');
-export const faultIdSchema = z.string().regex(/^f-[a-z0-9]{8}$/, 'a fault id is "f-" and 8 letters or digits');
+export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host ID is "h-" followed by 8 letters or digits');
+export const clusterIdSchema = z
+  .string()
+  .regex(/^c-[a-z0-9]{8}$/, 'a cluster ID is "c-" followed by 8 letters or digits');
+export const nodeIdSchema = z.string().regex(/^n-[a-z0-9]{8}$/, 'a node ID is "n-" followed by 8 letters or digits');
+export const operationIdSchema = z
+  .string()
+  .regex(/^o-[a-z0-9]{8}$/, 'an operation ID is "o-" followed by 8 letters or digits');
+export const faultIdSchema = z.string().regex(/^f-[a-z0-9]{8}$/, 'a fault ID is "f-" followed by 8 letters or digits');
 export const nameSchema = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'use lower-case letters, digits and hyphens, 32 at most');
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'use up to 32 lower-case letters, digits and hyphens');
 
 /** Where Synod installs on a host: `home`, below the login's home; `system`, in system folders, which needs root. */
 export const placeSchema = z.enum(['home', 'system']);
-const HIDDEN_FOLDER = 'no name in the path may begin with "." or "-", so a hidden folder cannot be used';
+const HIDDEN_FOLDER = 'no path component may start with "." or "-", so a hidden directory cannot be used';
 /** An absolute path of plain names without a final slash. */
 export const folderSchema = z
   .string()
   .max(200)
   .refine((path) => !/^\/(.*\/)?[.-]/.test(path), { error: HIDDEN_FOLDER, abort: true })
-  .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, 'give an absolute path of letters, digits, ".", "_" and "-"');
+  .regex(
+    /^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/,
+    'specify an absolute path that contains only letters, digits, ".", "_" and "-"',
+  );
 
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({

@@ -20,7 +20,7 @@ export function groupsTitle(groups: readonly (readonly string[])[], isCut = true
   if (groups.length === 2)
     return isCut
       ? `${listed(smaller)} cut off from ${listed(larger)}`
-      : `the links of ${listed(smaller)} with ${listed(larger)}`;
+      : `the links that connect ${listed(smaller)} to ${listed(larger)}`;
   if (groups.every(({ length }) => length === 1)) return isCut ? 'each node cut off from all others' : 'all links';
   const all = groups.map((group) => listed(group)).join('; ');
   return isCut

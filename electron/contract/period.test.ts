@@ -7,9 +7,9 @@ const day = (count: number) => NOW + count * 86_400_000;
 test.for([
   [-365, 0, 'no notice'],
   [-1, -1, 'is empty'],
-  [1, 2, 'has not begun'],
+  [1, 2, 'has not started'],
   [-1, 1, 'ends in the future'],
-  [-500, 0, 'is cut to the 400 days'],
+  [-500, 0, 'is limited to the 400 days'],
   [-500, -420, 'is older than the 400 days'],
 ] as const)('a period from day %i to day %i: %s', ([from, to, words]) => {
   expect(periodNotice({ fromUnixMs: day(from), toUnixMs: day(to) }, NOW) ?? 'no notice').toContain(words);

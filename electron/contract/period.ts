@@ -13,9 +13,9 @@ const DOUBT_MS = 10_000;
 /** Why the history shows less than this period, in a sentence. null: it can hold all of it. */
 export function periodNotice({ fromUnixMs, toUnixMs }: Period, nowUnixMs: number): string | null {
   const oldestUnixMs = nowUnixMs - KEPT_MS - DOUBT_MS;
-  if (fromUnixMs >= toUnixMs) return 'The period is empty: it does not end after it begins.';
-  if (fromUnixMs > nowUnixMs + DOUBT_MS) return 'The period has not begun yet.';
-  if (toUnixMs < oldestUnixMs) return `The period is older than the ${KEPT_DAYS} days that the history keeps.`;
-  if (fromUnixMs < oldestUnixMs) return `The period is cut to the ${KEPT_DAYS} days that the history keeps.`;
+  if (fromUnixMs >= toUnixMs) return 'The period is empty: its end is not after its start.';
+  if (fromUnixMs > nowUnixMs + DOUBT_MS) return 'The period has not started yet.';
+  if (toUnixMs < oldestUnixMs) return `The period is older than the ${KEPT_DAYS} days for which history is kept.`;
+  if (fromUnixMs < oldestUnixMs) return `The period is limited to the ${KEPT_DAYS} days for which history is kept.`;
   return toUnixMs > nowUnixMs + DOUBT_MS ? 'The period ends in the future, so it is shown up to now.' : null;
 }

@@ -80,7 +80,7 @@ export function markdownOf(
     'Not known': explanation.notKnown.map((text) => item(text)),
   };
   const when = incident
-    ? `began ${time(incident.beganAtUnixMs)}, duration: ${durationInWords(incident, explanation.toUnixMs)}`
+    ? `started ${time(incident.beganAtUnixMs)}, duration: ${durationInWords(incident, explanation.toUnixMs)}`
     : `${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)}`;
   return [
     `# ${escaped(title)}`,

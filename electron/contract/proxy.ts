@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { ProxySettings } from '../../cluster-node/shared/contract/services/outbound.ts';
 
-const PROXY_FORM = 'give the proxy as http://HOST:PORT or https://HOST:PORT';
+const PROXY_FORM = 'specify the proxy as http://HOST:PORT or https://HOST:PORT';
 export const EXCEPTION_FORMS = 'domains, addresses or networks, such as example.org, 10.0.0.0/8';
 
 const urlSchema = z
@@ -10,7 +10,7 @@ const urlSchema = z
   .trim()
   .max(300)
   .refine((text) => !text.includes('@'), {
-    message: "give the proxy's user and password apart from its URL",
+    message: "specify the proxy's user and password separately from its URL",
     abort: true,
   })
   .refine((text) => /^https?:\/\/[^\s/\\?#]+\/?$/i.test(text) && URL.canParse(text), PROXY_FORM);
@@ -24,14 +24,14 @@ const exceptionForms = z.union([
 const exceptionSchema = z
   .string()
   .max(260)
-  .refine((text) => exceptionForms.safeParse(text).success, `give ${EXCEPTION_FORMS}`);
+  .refine((text) => exceptionForms.safeParse(text).success, `specify ${EXCEPTION_FORMS}`);
 
 const fields = {
   url: urlSchema,
   except: z.array(exceptionSchema).max(200).default([]),
   user: z
     .string()
-    .regex(/^[^\p{Cc}:]{1,254}$/u, 'give the user in one line, without a colon')
+    .regex(/^[^\p{Cc}:]{1,254}$/u, 'specify the user name on a single line, without a colon')
     .optional(),
 };
 
@@ -55,9 +55,9 @@ export const proxyEntry = z.union([
   }),
   z.strictObject({
     url: fields.url.describe('http://HOST:PORT or https://HOST:PORT.'),
-    except: fields.except.describe(`Reached directly: ${EXCEPTION_FORMS}.`),
-    user: fields.user.describe('User at the proxy.'),
-    'secret-file': z.string().optional().describe('File with the password. Default: the one that the cluster has.'),
+    except: fields.except.describe(`Destinations that bypass the proxy: ${EXCEPTION_FORMS}.`),
+    user: fields.user.describe('User name for the proxy.'),
+    'secret-file': z.string().optional().describe('File that contains the password. Default: the current value.'),
   }),
 ]);
 

@@ -22,7 +22,7 @@ it('gives a bare number the unit that the caller names', () => {
 });
 
 it.each([
-  ['', 'malformed', 'nothing is given'],
+  ['', 'malformed', 'the value is empty'],
   ['soon', 'malformed', '"soon" is not a duration'],
   ['5s!', 'malformed', '"5s!" is not a duration'],
   ['01:30', 'malformed', 'is not a duration'],

@@ -71,9 +71,9 @@ const percentage: Quantity = {
 /** In milliseconds. `bare`: the unit of a number without one, which is refused otherwise. */
 export function readDuration(text: string, wanted: Bounds & { readonly bare?: 'ms' | 's' } = {}): number | Unreadable {
   if (/\d\s*(mo|months?|y|yrs?|years?)\b/i.test(text))
-    return { kind: 'ambiguous', message: 'months and years differ in length: write days, such as 60d' };
+    return { kind: 'ambiguous', message: 'months and years differ in length: use days, such as 60d' };
   if (/^[\d.]+\s*M$/.test(text.trim()))
-    return { kind: 'ambiguous', message: 'M may mean months or minutes: write 60d or 2m' };
+    return { kind: 'ambiguous', message: 'M may mean months or minutes: use 60d or 2m' };
   return within(sumOf(text, duration, wanted.bare), duration, wanted);
 }
 
@@ -86,7 +86,7 @@ export function readSize(text: string, wanted: Bounds = {}): number | Unreadable
 /** In whole bytes a second. `bare`: the unit of a number without one, which is refused otherwise. */
 export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | Unreadable {
   if (/[kKmMgG]b\b|Bps|BPS/.test(text))
-    return { kind: 'ambiguous', message: 'that may mean bits or bytes: write 10Mbit/s or 10MB/s' };
+    return { kind: 'ambiguous', message: 'that may mean bits or bytes: use 10Mbit/s or 10MB/s' };
   const bytes = sumOf(text.replace(/(?<=[a-z])\/s\s*$/i, ''), bandwidth, wanted.bare);
   return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, bandwidth, wanted);
 }
@@ -99,20 +99,20 @@ export function readPercent(text: string, wanted: Bounds & { readonly bare?: '%'
 /** Adds up numbers with ever smaller units, such as "1 h 30 min". */
 function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): number | Unreadable {
   const text = typed.trim().toLowerCase();
-  const refuse = (kind: Unreadable['kind'], cause: string) => ({ kind, message: `${cause}: write ${examples}` });
+  const refuse = (kind: Unreadable['kind'], cause: string) => ({ kind, message: `${cause}: use ${examples}` });
   if (/\d,\d/.test(text))
-    return { kind: 'ambiguous', message: 'a comma may mark decimals or thousands: write 1.5 or 1500' };
+    return { kind: 'ambiguous', message: 'a comma may mark decimals or thousands: use 1.5 or 1500' };
   if (/^[-−]\s*\d/.test(text)) return refuse('outOfRange', `a ${name} cannot be negative`);
   const isBare = Number.isFinite(Number(text)) && !/^0[box]./.test(text);
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?|\.\d+)\s*([\p{L}%]*)\s*/guy)];
-  if (text === '') return refuse('malformed', 'nothing is given');
+  if (text === '') return refuse('malformed', 'the value is empty');
   if (!isBare && parts.map(([part]) => part).join('') !== text)
     return refuse('malformed', `"${typed.trim()}" is not a ${name}`);
   let [sum, before] = [0, Number.POSITIVE_INFINITY];
   for (const [, count, unit = ''] of isBare ? [[text, text, bare]] : parts) {
     if (unit === '') return refuse('noUnit', `${count} has no unit`);
     const worth = units.find(([spelling]) => spelling.test(unit))?.[1];
-    if (worth === undefined) return refuse('unknownUnit', `"${unit}" is not a unit of a ${name}`);
+    if (worth === undefined) return refuse('unknownUnit', `"${unit}" is not a ${name} unit`);
     if (worth >= before) return refuse('malformed', 'each unit must be smaller than the one before it');
     [sum, before] = [sum + Number(count) * worth, worth];
   }

@@ -115,10 +115,10 @@ export function describeMoment(content: BackupContent, timeOf: (unixMs: number) 
   if (!('replayed' in content) || content.replayed === undefined) return null;
   const { clusterName, revision, createdAtUnixMs, replayed } = content;
   const { revisionAtUnixMs, pieces, backup, from } = replayed;
-  const made = revisionAtUnixMs === null ? 'whose time is not recorded' : `made at ${timeOf(revisionAtUnixMs)}`;
-  const asOf = revisionAtUnixMs === createdAtUnixMs ? '' : ` It was the last one at ${timeOf(createdAtUnixMs)}.`;
-  const log = pieces === 0 ? '' : ` and ${pieces === 1 ? 'one piece' : `${pieces} pieces`} of log`;
-  return `The moment is revision ${revision} of ${clusterName}, ${made}.${asOf} It comes from the backup ${backup}${log} in ${from}.`;
+  const made = revisionAtUnixMs === null ? 'whose time is not recorded' : `written at ${timeOf(revisionAtUnixMs)}`;
+  const asOf = revisionAtUnixMs === createdAtUnixMs ? '' : ` It was the latest revision at ${timeOf(createdAtUnixMs)}.`;
+  const log = pieces === 0 ? '' : ` and ${pieces === 1 ? 'one archived segment' : `${pieces} archived segments`}`;
+  return `The point in time is revision ${revision} of ${clusterName}, ${made}.${asOf} It is restored from the backup ${backup}${log} in ${from}.`;
 }
 
 /** Follows `restores.replay` or `restores.rehearse` to its result. */
@@ -133,7 +133,7 @@ export async function replayedIn<Done extends { kind: 'done' }>(
     }
     onProgress?.(event);
   }
-  throw new Error('The engine ended before the replay did. Nothing was changed.');
+  throw new Error('The engine exited before the replay finished. Nothing was changed.');
 }
 
 const confirmed = { confirmName: z.string().max(100), why: z.string().max(500).nullable() };

@@ -71,7 +71,7 @@ const secretKeySchema = z.string().min(1).max(1024);
 const sessionTokenSchema = z
   .string()
   .trim()
-  .regex(/^[!-~]{1,16384}$/, 'give the session token alone, on one line');
+  .regex(/^[!-~]{1,16384}$/, 'specify only the session token, on one line');
 
 export const s3LoginSchema = s3StoreSchema
   .omit({ kind: true, url: true, sse: true, sseKmsKeyId: true })
@@ -164,20 +164,20 @@ export function takesBackups(view: BackupsView | undefined): boolean {
 }
 
 const WHY_EVERYTHING = {
-  noStore: 'the nodes send no backups off their hosts',
-  ownDisk: "the backups' folder is on a host's own disk",
-  nothingSent: 'the store has no backup of this data yet',
+  noStore: 'no backups are sent off the hosts',
+  ownDisk: "the backup directory is on a host's own disk",
+  nothingSent: 'the destination has no backup of this data yet',
 };
 
 const WHY_UNKNOWN = {
   notReported: 'no node reports how much is archived',
   notVerifiedYet: 'the backup destination has not been verified yet',
-  verificationFailed: 'the backup destination has failed its verification',
+  verificationFailed: 'the backup destination has failed verification',
   rehearsalFailed: 'a restore rehearsal found damaged or missing files, and no newer backup is verified',
 };
 
 const WHY_UNVERIFIED = {
-  singleNode: 'with one node, no second host can check the backup destination',
+  singleNode: 'a cluster with one node has no second host to check the backup destination',
   earlierRelease: 'the backup destination is checked only once all nodes run 0.5.0 or later',
 };
 
@@ -185,23 +185,25 @@ const timeSince = (unixMs: number, nowUnixMs: number) => formatDuration(Math.max
 
 /** Follows "a loss of all hosts would cost". */
 export function describeLoss(loss: Loss, nowUnixMs: number): string {
-  if (loss.kind === 'unknown') return `an unknown amount: ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
-  if (loss.kind === 'everything') return `all that you have not saved yourself: ${WHY_EVERYTHING[loss.cause]}`;
+  if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
+  if (loss.kind === 'everything')
+    return `all data that you have not backed up manually, because ${WHY_EVERYTHING[loss.cause]}`;
   const { verified, unverified = 'earlierRelease', revisions } = loss;
   const cost = describeCost(loss, nowUnixMs);
   if (verified) return `${cost} (verified by ${verified.by} ${timeSince(verified.atUnixMs, nowUnixMs)} ago)`;
   const sent = revisions === 0 ? 'every change was sent' : `at least ${cost}`;
-  return `an unverified amount (${sent}): ${WHY_UNVERIFIED[unverified]}`;
+  return `an unverified amount (${sent}), because ${WHY_UNVERIFIED[unverified]}`;
 }
 
 function describeCost({ sinceUnixMs, revisions }: Extract<Loss, { kind: 'since' }>, nowUnixMs: number): string {
-  if (revisions === 0) return 'no change of a key';
+  if (revisions === 0) return 'no key changes';
   const last = `the last ${timeSince(sinceUnixMs, nowUnixMs)}`;
-  if (revisions === null) return `the writes of ${last}`;
+  if (revisions === null) return `writes from ${last}`;
   return `${revisions.toLocaleString('en-US')} ${revisions === 1 ? 'revision' : 'revisions'}, written in ${last}`;
 }
 
-export const WITHOUT_LOG = 'With “Record changes”, the log follows the backups to the store, at most a minute behind.';
+export const WITHOUT_LOG =
+  'Enable “Record changes” to archive the log to the backup destination, with a delay of at most one minute.';
 
 /** Whether only the setting `recordChanges` is missing for that. */
 export function couldSendLog({
@@ -216,13 +218,13 @@ export function couldSendLog({
 }
 
 export function describeGap({ cause, to }: Gap): string {
-  if (cause === 'newGeneration') return 'a restore or a recovery began a new generation';
-  return to === null ? 'a part of the log is missing, and no backup continues it yet' : 'a part of the log is missing';
+  if (cause === 'newGeneration') return 'a restore or a recovery started a new generation';
+  return to === null ? 'part of the log is missing, and there is no later backup yet' : 'part of the log is missing';
 }
 
 /** Such as "db1, db2, S3". */
 export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): string {
-  const names = copies.map(({ kind, host }) => (kind === 'host' ? host : kind === 's3' ? 'S3' : 'folder'));
+  const names = copies.map(({ kind, host }) => (kind === 'host' ? host : kind === 's3' ? 'S3' : 'directory'));
   return [...new Set(names)].join(', ');
 }
 
@@ -233,10 +235,10 @@ export function sayWhatOutlivesHosts({
   ownDiskOfHost,
   problem,
 }: BackupsView): string {
-  if (store === undefined) return 'There is no copy off the hosts.';
-  const stay = `Those in ${locationOf(store)} stay`;
-  if (ownDiskOfHost !== undefined) return `${stay}, but that folder is on ${ownDiskOfHost}'s own disk.`;
+  if (store === undefined) return 'There is no off-host copy.';
+  const stay = `The backups in ${locationOf(store)} are kept`;
+  if (ownDiskOfHost !== undefined) return `${stay}, but that directory is on ${ownDiskOfHost}'s own disk.`;
   if (problem !== undefined) return `${stay}, but may not be restorable: ${problem.text}`;
   const isUsed = inEffect.some(({ handling }) => handling?.location === locationOf(store));
-  return isUsed ? `${stay}.` : `${stay}, but no node sends any there now.`;
+  return isUsed ? `${stay}.` : `${stay}, but no node sends new backups there.`;
 }

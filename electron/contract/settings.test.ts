@@ -62,7 +62,7 @@ test('a refusal names the cause, or else what the setting takes', () => {
   expect(readSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
   expect(readSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
   expect(readSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
-  expect(readSetting('quotaBytes', '2 Gbit')).toContain('"gbit" is not a unit of a size');
+  expect(readSetting('quotaBytes', '2 Gbit')).toContain('"gbit" is not a size unit');
   expect(readSetting('quotaBytes', '2M')).toContain('at least 8MiB');
 });
 

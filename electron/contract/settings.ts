@@ -95,14 +95,14 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   quotaBytes: {
     label: 'Quota',
     meaning: 'memory limit for keys and their history',
-    forms: 'a size such as 2GiB (at least 8MiB), or auto for what the host can spare',
+    forms: 'a size such as 2GiB (at least 8MiB), or auto to use the memory that the host can spare',
     read: (text) => (text === 'auto' ? null : readSize(text)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
   },
   watchProgressMs: {
     label: 'Watch progress',
-    meaning: 'how often idle watchers are told the revision',
-    forms: 'a time from 100ms to 1d, such as 5s for Kubernetes',
+    meaning: 'how often idle watchers are notified of the current revision',
+    forms: 'a duration from 100ms to 1d, such as 5s for Kubernetes',
     read: (text) => {
       const ms = readDuration(text);
       return typeof ms !== 'number' ? ms : ms === DEFAULT_WATCH_PROGRESS_MS ? null : Math.round(ms);
@@ -111,8 +111,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   listenMetrics: {
     label: 'Metrics port',
-    meaning: 'serves health and metrics without certificates',
-    forms: `a port from 1024, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
+    meaning: 'port that serves health checks and metrics without certificates',
+    forms: `a port of 1024 or higher, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
     read: (text) => {
       if (text === 'off') return null;
       const [, address, port] = /^(?:http:\/\/)?(?:\[?([\d.:]+)\]?:)?(\d+)$/.exec(text) ?? [];
@@ -125,29 +125,29 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   maxTxnOps: {
     label: 'Largest transaction',
-    meaning: 'how many comparisons or operations each list of a transaction may have',
+    meaning: 'maximum number of comparisons or operations in each list of a transaction',
     forms: 'a number from 128 to 65536',
     read: (text) => unlessDefault(readCount(text), DEFAULT_TXN_OPS),
     show: ({ maxTxnOps = DEFAULT_TXN_OPS }) => String(maxTxnOps),
   },
   maxRequestBytes: {
     label: 'Largest request',
-    meaning: 'size limit of a request that writes',
+    meaning: 'maximum size of a write request',
     forms: 'a size from 64KiB to 10MiB',
     read: (text) => unlessDefault(readSize(text), DEFAULT_REQUEST_BYTES),
     show: ({ maxRequestBytes = DEFAULT_REQUEST_BYTES }) => showAmount(maxRequestBytes, requestSizes),
   },
   maxConnections: {
     label: 'Connections',
-    meaning: 'how many connections of clients a node accepts',
+    meaning: 'maximum number of client connections per node',
     forms: 'a number from 64 to 60000',
     read: (text) => unlessDefault(readCount(text), DEFAULT_CONNECTIONS),
     show: ({ maxConnections = DEFAULT_CONNECTIONS }) => String(maxConnections),
   },
   backupEveryMs: {
     label: 'Backup every',
-    meaning: 'how often the nodes take a backup by themselves',
-    forms: 'a time from 1m to 7d, or off',
+    meaning: 'how often the nodes take a backup automatically',
+    forms: 'a duration from 1m to 7d, or off',
     read: (text) => {
       if (text === 'off') return null;
       const ms = readDuration(text);
@@ -157,7 +157,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   recordChanges: {
     label: 'Record changes',
-    meaning: "keeps each change's time and author, and sends the log to the backups' store",
+    meaning: "records each change's time and author, and archives the log to the backup destination",
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
@@ -165,14 +165,14 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'where the leader should be, whenever that is safe',
-    forms: "the value of the hosts' label site, or off",
+    meaning: 'preferred site for the leader, used whenever it is safe',
+    forms: "a value of the hosts' site label, or off",
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
   },
   tlsSans: {
-    label: 'Further names',
-    meaning: "names under which clients also reach the nodes, such as a load balancer's",
+    label: 'Additional names',
+    meaning: 'additional names that clients use to reach the nodes, such as the name of a load balancer',
     forms: `up to ${MOST_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
     isList: true,
     read: (text) => {
@@ -198,7 +198,7 @@ export function readSetting(name: SettingName, text: string): SettingsChange | s
     (value?.kind === 'ambiguous' || value?.kind === 'unknownUnit') &&
     value.message;
   return (
-    settingsChangeSchema.safeParse({ [name]: value }).data ?? (typeof cause === 'string' ? cause : `give ${forms}`)
+    settingsChangeSchema.safeParse({ [name]: value }).data ?? (typeof cause === 'string' ? cause : `specify ${forms}`)
   );
 }
 

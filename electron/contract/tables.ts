@@ -67,8 +67,8 @@ export type SizeRow = KeySize & { readonly name: string; readonly prefix?: strin
 export function sizeRows({ folders, otherFolders, loose }: KeySizes): SizeRow[] {
   return [
     ...folders.map((one) => ({ ...one, name: one.prefix })),
-    { ...otherFolders, name: '(other folders)' },
-    { ...loose, name: '(in no folder)' },
+    { ...otherFolders, name: '(other prefixes)' },
+    { ...loose, name: '(keys at this level)' },
   ].filter(({ keys }) => keys > 0);
 }
 

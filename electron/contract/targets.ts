@@ -77,7 +77,7 @@ function withRole<N extends Target>(role: string, among: Candidates<N>, taken: R
     case 'any':
       return fill(1, free);
     case 'minority':
-      return voters > quorum ? fill(voters - quorum, followers) : 'fewer than 3 voters have no minority';
+      return voters > quorum ? fill(voters - quorum, followers) : 'a cluster with fewer than 3 voters has no minority';
     case 'majority':
       return fill(quorum, followers, leader ? [leader] : []);
     case 'all':

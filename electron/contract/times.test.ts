@@ -39,7 +39,7 @@ it.each([
   ['malformed', 'is not a time', ['', 'noon', '5', '1402', '+5m', 'node 2026', '2026-06-10 14', 'yesterday 3 Jun']],
   ['noUnit', 'has no unit', ['-10', '-1h30']],
   ['unknownUnit', 'is not a', ['-5 moons', '14:00 XYZ', '14:00 (server time)', '14:00 (Mars/Olympus)']],
-  ['ambiguous', 'names several time zones: write +0', ['14:00 IST', '14:00 CST', '14:00 (CST)']],
+  ['ambiguous', 'can mean several time zones: use +0', ['14:00 IST', '14:00 CST', '14:00 (CST)']],
   ['malformed', 'is not a time', ['14:00 Jun 10 -0500', '2026-06-10 (+02:00)', '2026-06-10 14:00 (2)']],
   ['ambiguous', 'months and years', ['-2 months', '2 months', '1y']],
   [
@@ -48,12 +48,20 @@ it.each([
     ['14:00-14:05', '14:00 - 14:05', '14:00 to 14:05', '2026-06-10 14:00-14:05', '3 Jun 04:00-05:00'],
   ],
   ['ambiguous', 'order of day and month', ['03.06.2026 14:02', '3/6/2026', '6/10 13:04', '26-06-10']],
-  ['ambiguous', 'two zones', ['14:00 +0100 EST', '14:00 +0100 (UTC)', '14:00 CET (UTC)', '14:00 UTC (Asia/Tokyo)']],
-  ['ambiguous', 'twice: add +02:00 or +01:00', ['2025-10-26 02:30', 'Oct 26 02:00:00']],
-  ['impossible', 'skipped', ['2026-03-29 02:30', 'Mar 29 02:00:00']],
-  ['impossible', 'no such day', ['2026-02-29', '2026-13-01', '31 Apr', '2026-06-00']],
-  ['impossible', 'no clock', ['25:00', '24:01', '14:60', '14:00:60', '13:00 pm']],
-  ['impossible', 'no zone', ['2026-06-10T14:00-14:00', '2026-06-10T04:00-04:05']],
+  [
+    'ambiguous',
+    'two time zones',
+    ['14:00 +0100 EST', '14:00 +0100 (UTC)', '14:00 CET (UTC)', '14:00 UTC (Asia/Tokyo)'],
+  ],
+  [
+    'ambiguous',
+    'twice, because the clocks were put back: add +02:00 or +01:00',
+    ['2025-10-26 02:30', 'Oct 26 02:00:00'],
+  ],
+  ['impossible', 'does not exist, because the clocks were put forward', ['2026-03-29 02:30', 'Mar 29 02:00:00']],
+  ['impossible', 'date does not exist', ['2026-02-29', '2026-13-01', '31 Apr', '2026-06-00']],
+  ['impossible', 'time of day does not exist', ['25:00', '24:01', '14:60', '14:00:60', '13:00 pm']],
+  ['impossible', 'no time zone', ['2026-06-10T14:00-14:00', '2026-06-10T04:00-04:05']],
   ['impossible', 'day of the week', ['Mon 2026-06-10 13:00']],
 ])('refuses as %s: %s', (kind, cause, texts) => {
   expect(texts.map((text) => read(text))).toEqual(texts.map(() => ({ kind, message: expect.stringContaining(cause) })));

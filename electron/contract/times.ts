@@ -116,14 +116,15 @@ function locate(time: WrittenTime, context: TimeContext, after?: number): number
     const all = time.aheadOfUtcMs === null ? momentsOf(wallMs, timeZone) : [wallMs - time.aheadOfUtcMs];
     const [one, other] = all.filter((unixMs) => !isOpen || direction * (unixMs - originUnixMs) >= 0);
     if (isOpen && one === undefined && (all.length > 0 || direction * (wallMs - originWallMs) < 0)) continue;
-    if (isOtherWeekday) return { kind: 'impossible', message: 'that date is on another day of the week' };
-    if (one === undefined) return { kind: 'impossible', message: 'the clocks were put forward and skipped that time' };
+    if (isOtherWeekday) return { kind: 'impossible', message: 'that date falls on a different day of the week' };
+    if (one === undefined)
+      return { kind: 'impossible', message: 'that time does not exist, because the clocks were put forward' };
     if (time.timeZone !== undefined && one + aheadOfUtcMs(one, timeZone) !== wallMs) return TWO_ZONES;
     if (other === undefined) return one;
     const offsets = `${offsetAt(one, timeZone)} or ${offsetAt(other, timeZone)}`;
-    return { kind: 'ambiguous', message: `the clocks were put back and showed that time twice: add ${offsets}` };
+    return { kind: 'ambiguous', message: `that time occurred twice, because the clocks were put back: add ${offsets}` };
   }
-  return { kind: 'impossible', message: 'the calendar has no such day' };
+  return { kind: 'impossible', message: 'that date does not exist' };
 }
 
 /** When the zone's clock shows this: never or twice around a change of daylight saving, else once. */

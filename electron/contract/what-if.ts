@@ -37,13 +37,13 @@ export type Variant = z.infer<typeof variantSchema>;
 /** Reads one typed change. A text says what is wrong with it. */
 export function readChange(key: string, typed: string): Variant | string {
   const text = typed.trim().toLowerCase();
-  if (key === 'leader') return variantSchema.safeParse({ leader: text }).data ?? 'name a node, such as node-2';
+  if (key === 'leader') return variantSchema.safeParse({ leader: text }).data ?? 'specify a node, such as node-2';
   if (key === 'nodes') {
     const nodes = /^\d+$/.test(text) ? Number(text) : 0;
-    return variantSchema.safeParse({ nodes }).data ?? `give a whole number from 1 to ${MAX_SIMULATED_NODES}`;
+    return variantSchema.safeParse({ nodes }).data ?? `specify a whole number from 1 to ${MAX_SIMULATED_NODES}`;
   }
   const [, setting] = Object.entries(variantTimes).find(([name]) => name === key) ?? [];
-  if (setting === undefined) return `only these can be changed: ${variantKeys.join(', ')}`;
+  if (setting === undefined) return `only these settings can be changed: ${variantKeys.join(', ')}`;
   const ms = readDuration(text, { bare: 'ms', min: setting.min, max: setting.max });
   return typeof ms === 'number' ? { [setting.field]: ms } : ms.message;
 }
@@ -55,7 +55,7 @@ export function variantTitle(variant: Variant): string {
     ({ field, label }) => variant[field] && `${label.toLowerCase()} ${formatDuration(variant[field])}`,
   );
   const parts = [nodes && `${nodes} ${nodes === 1 ? 'node' : 'nodes'}`, leader && `${leader} leads`, ...times];
-  return parts.filter(Boolean).join(', ') || 'as it is';
+  return parts.filter(Boolean).join(', ') || 'unchanged';
 }
 
 export const speedSchema = variantSchema.pick({ roundTripMs: true, syncMs: true });
@@ -84,9 +84,9 @@ export type Imitation = z.infer<typeof imitationSchema>;
 /** Everything in which the drill is not like the incident, one text each. */
 export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[] {
   return [
-    ...notImitated.map(({ text, why }) => `Not imitated: ${text}. ${why}`),
+    ...notImitated.map(({ text, why }) => `Not simulated: ${text}. ${why}`),
     ...imitated.flatMap(({ text, differences }) =>
-      differences.length === 0 ? [] : `Imitated in part: ${text}. ${differences.join(' ')}`,
+      differences.length === 0 ? [] : `Partly simulated: ${text}. ${differences.join(' ')}`,
     ),
     ...notes,
   ];
@@ -127,7 +127,7 @@ export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: 
   const gapMs = asItIs?.figures?.writeGapMs;
   if (stoppedMs === null || gapMs === undefined || (gapMs <= 2 * stoppedMs && stoppedMs <= 2 * gapMs)) return [];
   return [
-    `Writes really stopped for ${formatDuration(stoppedMs)}, but for ${formatDuration(gapMs)} in the simulator. The other rows may be as far off.`,
+    `Writes actually stopped for ${formatDuration(stoppedMs)}, but for ${formatDuration(gapMs)} in the simulator. The other rows may be equally inaccurate.`,
   ];
 }
 

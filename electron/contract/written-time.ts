@@ -18,7 +18,7 @@ export interface WrittenTime {
   readonly timeZone?: string | undefined;
 }
 
-export const TWO_ZONES: Unreadable = { kind: 'ambiguous', message: 'this names two zones' };
+export const TWO_ZONES: Unreadable = { kind: 'ambiguous', message: 'two time zones are specified' };
 
 const HOUR_MS = 3_600_000;
 const months = 'january february march april may june july august september october november december'.split(' ');
@@ -27,7 +27,7 @@ const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-
 
 /** `timeZone` decides what an abbreviation such as CST means. */
 export function splitTime(typed: string, timeZone: string | undefined): WrittenTime | Unreadable {
-  const forms = 'write 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
+  const forms = 'use 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
   const malformed: Unreadable = { kind: 'malformed', message: `this is not a time: ${forms}` };
   // The compact form of ISO 8601 and git's form are brought into the usual shape; filler words go.
   const text = typed
@@ -42,7 +42,7 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
   if (looksLikePeriod(text))
     return {
       kind: 'ambiguous',
-      message: 'this looks like a period: give its start and its end separately, or write a zone as -0500',
+      message: 'this looks like a period: specify its start and end separately, or write a zone as -0500',
     };
 
   const words = text.replace(/(?<=\d)t(?=\d)/, ' ').match(/[a-z]+/g) ?? [];
@@ -82,7 +82,7 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
   const ms = Number(fraction.padEnd(3, '0').slice(0, 3));
   const sinceMidnightMs = hour * HOUR_MS + Number(minutes) * 60_000 + Number(seconds) * 1000 + ms;
   if (sinceMidnightMs > 24 * HOUR_MS || Math.max(+minutes, +seconds) > 59 || (halfDay !== null && Number(hours) > 12))
-    return { kind: 'impossible', message: 'no clock shows that time' };
+    return { kind: 'impossible', message: 'that time of day does not exist' };
   const time = { ...date, weekday, daysAgo, sinceMidnightMs };
   if (sign === undefined) {
     const meant = zone === undefined ? null : offsetMeant(zone, timeZone);
@@ -90,7 +90,7 @@ export function splitTime(typed: string, timeZone: string | undefined): WrittenT
   }
   const aheadOfUtcMs = Number(`${sign}1`) * (Number(zoneHours) * HOUR_MS + Number(zoneMinutes) * 60_000);
   if (Math.abs(aheadOfUtcMs - HOUR_MS) > 13 * HOUR_MS || Number(zoneMinutes) > 45 || Number(zoneMinutes) % 15 !== 0)
-    return { kind: 'impossible', message: `no zone is ${sign}${zoneHours}:${zoneMinutes} from UTC` };
+    return { kind: 'impossible', message: `no time zone has the offset ${sign}${zoneHours}:${zoneMinutes} from UTC` };
   if (zone !== undefined && zone !== offsetPrefix && !offsetsNamed(zone).includes(aheadOfUtcMs)) return TWO_ZONES;
   return { ...time, aheadOfUtcMs };
 }

@@ -47,6 +47,6 @@ export function offsetMeant(word: string, timeZone: string | undefined): number 
   );
   return {
     kind: 'ambiguous',
-    message: `${word.toUpperCase()} names several time zones: write ${offsets.join(' or ')} instead`,
+    message: `${word.toUpperCase()} can mean several time zones: use ${offsets.join(' or ')} instead`,
   };
 }

@@ -11,13 +11,13 @@ export function bundleHandlers(parts: BundleParts) {
   return os.router({
     export: os.export.handler(async ({ input }) => {
       const toUnixMs = Math.min(input.toUnixMs, parts.clock());
-      if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier one.');
-      if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle holds at most 24 hours.');
+      if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier period.');
+      if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle can cover at most 24 hours.');
       const bundle = await gatherBundle(parts, { ...input, toUnixMs });
       const packed = await packBundle(bundle);
       if (packed === null)
         throw refusal(
-          `A bundle holds at most ${formatBytes(MAX_UNPACKED_BYTES)}, packed into ${formatBytes(MAX_PACKED_BYTES)}. This one would be larger.`,
+          `A bundle can hold at most ${formatBytes(MAX_UNPACKED_BYTES)}, or ${formatBytes(MAX_PACKED_BYTES)} compressed. This bundle would be larger.`,
         );
       return { base64: packed.toString('base64'), missing: bundle.missing };
     }),

@@ -99,7 +99,7 @@ describe('what leaves the computer', () => {
     const nodes = [{ ...node(1), events: [{ atUnixMs: stamp.atUnixMs, kind: 'massDeletion', text: '', deletion }] }];
     const hidden = withoutClientNames(withoutKeyNames({ ...facts, nodes }));
     const text = addressReplacer([])(JSON.stringify([hidden.nodes[0]?.events, explain(hidden).report?.timeline]));
-    expect(text).toMatch(/500 keys below prefix-1\/ were deleted in revision 7 by client-1 .*address-1/);
+    expect(text).toMatch(/500 keys under prefix-1\/ were deleted in revision 7 by client-1 .*address-1/);
     expect(text).not.toMatch(/config|web1|\bann|10\.0/);
   });
 
@@ -158,7 +158,7 @@ describe('a file from a stranger', () => {
     ['is empty', () => Buffer.alloc(0), /not an incident bundle/],
     ['is cut short', () => packed({}).subarray(0, -9), /damaged or incomplete/],
     ['is other JSON', () => gzipSync('null'), /not an incident bundle/],
-    ['is of a later format', () => packed({ version: 2 }), /format 2.*later version/],
+    ['is of a later format', () => packed({ version: 2 }), /format version 2.*newer version/],
     ['has uneven series', () => packed({ history: { atUnixMs: [1], series: { a: [] } } }), /damaged at "history"/],
     [
       'has a time that no date holds',
@@ -168,7 +168,7 @@ describe('a file from a stranger', () => {
     [
       'is nested deeply',
       () => packed({ attachments: [{ name: 'a', content: JSON.parse('['.repeat(99) + ']'.repeat(99)) }] }),
-      /more than 64 deep/,
+      /more than 64 levels deep/,
     ],
     ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /The file exceeds/],
     [

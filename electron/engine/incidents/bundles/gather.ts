@@ -107,7 +107,7 @@ async function presentState(parts: BundleParts, clusterId: string) {
   ]);
   for (const member of members) {
     const { configuration, inspection } = nodeFiles(parts, cluster, member);
-    wanted.set(`Configuration of ${member.name}`, configuration).set(`Data folder of ${member.name}`, inspection);
+    wanted.set(`Configuration of ${member.name}`, configuration).set(`Data directory of ${member.name}`, inspection);
   }
   const missing: string[] = [];
   const found = await Promise.all(

@@ -59,7 +59,7 @@ export class CrashWatch {
       unread.dueAtUnixMs = clock() + RETRY_MS;
       this.#read(nodeId, unread.sinceUnixMs).then(
         (isRead) => isRead && this.#unread.get(nodeId) === unread && this.#unread.delete(nodeId),
-        (err: unknown) => this.#isStopped || log.warn({ err, nodeId }, "could not read how a node's run ended"),
+        (err: unknown) => this.#isStopped || log.warn({ err, nodeId }, 'could not determine why a node exited'),
       );
     }
   }

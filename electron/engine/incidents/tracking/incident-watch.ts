@@ -95,7 +95,7 @@ export class IncidentWatch {
         if (cluster.quorum.tolerates !== null && cluster.lifecycle !== 'provisioning')
           this.#saw(cluster, snapshot.atUnixMs);
     } catch (error) {
-      log.error({ err: error }, 'incidents not updated');
+      log.error({ err: error }, 'could not update incidents');
     }
   }
 
@@ -158,7 +158,7 @@ export class IncidentWatch {
       this.#progress(cluster).update({ usualMs: trend.usualMs });
     };
     const done = search().catch((error: unknown) => {
-      if (!signal.aborted) log.warn({ err: error, clusterId }, 'recordings not searched for incidents');
+      if (!signal.aborted) log.warn({ err: error, clusterId }, 'could not search flight records for incidents');
     });
     this.#searches.set(clusterId, { done, atUnixMs: clock() });
     await done;

@@ -127,16 +127,16 @@ export class RecordSearch {
         return gapsOf(unrecordedIn({ ...search, surveys: [{ ...survey, recorded }] }, 1), {
           reason: 'noRecord',
           nodeId,
-          text: `${name} has no flight record of this period.`,
+          text: `${name} has no flight record for this period.`,
         });
       }),
       ...gapsOf(unrecorded, {
         reason: 'noRecord',
-        text: 'Too few nodes have a flight record of this period.',
+        text: 'Too few nodes have a flight record for this period.',
       }),
       ...gapsOf([{ fromUnixMs: 0, toUnixMs: this.#formerMemberUnixMs }], {
         reason: 'removed',
-        text: 'A node was removed before its flight record was searched. Its short crashes may be missing.',
+        text: 'A node was removed before its flight record was searched. Brief crashes of that node may be missing.',
       }),
       ...gapsOf(union(surveys.flatMap(({ summarized }) => summarized)), {
         reason: 'summarized',

@@ -59,7 +59,7 @@ test('who hangs is unknown with the reason once the time is over, and holds nobo
   expect(told.map(({ name, reason }) => [name, reason])).toEqual([
     ['node-1', null],
     ['node-2', null],
-    ['node-3', 'no answer within 3 s'],
+    ['node-3', 'no response within 3 s'],
   ]);
   expect(rows.map(({ cells }) => cells.map(({ state }) => state))).toEqual([
     ['value', 'value', 'unknown'],

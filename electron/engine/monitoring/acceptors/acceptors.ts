@@ -113,7 +113,10 @@ async function ask<C extends AgentCall>(
   const late = Promise.withResolvers<never>();
   const isSilent = parts.clock() - (heardAtUnixMs(parts, member.nodeId) ?? 0) > SILENT_AFTER_MS;
   const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
-  const timer = setTimeout(() => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)), patienceMs);
+  const timer = setTimeout(
+    () => late.reject(new Error(`no response within ${formatDuration(patienceMs)}`)),
+    patienceMs,
+  );
   try {
     return {
       answer: await Promise.race([parts.agents.call(member.hostId, call, params), late.promise]),

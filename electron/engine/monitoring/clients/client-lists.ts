@@ -27,7 +27,7 @@ const PATIENCE_MS = 2000;
 const SCAN_MS = 30_000;
 /** Lists are recorded every five seconds. */
 const LIST_GAP_MS = 20_000;
-const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the cluster to upgrade it.';
+const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';
 
 export interface ClientListsParts {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
@@ -86,7 +86,7 @@ export async function prefixSizes(parts: ClientListsParts, question: SizesQuesti
   for (const member of ranked(askedMembers(parts, question), fitness)) {
     try {
       const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
-      const doubt = `The sizes are those of ${member.name}, which may lack the newest changes.`;
+      const doubt = `These sizes come from ${member.name}, which may lack the latest changes.`;
       return { sizes, notKnown: fitness(member) === 1 ? [doubt] : [] };
     } catch (error) {
       notKnown.push(problemOf(member, error));
@@ -99,7 +99,7 @@ function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: SizesQ
   const { name } = store.cluster(clusterId);
   const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
   if (nodeId === undefined || members.length > 0) return members;
-  const message = `${nodeId} is no member of ${name}.`;
+  const message = `${nodeId} is not a member of ${name}.`;
   throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
 }
 
@@ -110,9 +110,9 @@ async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMem
     const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
     const notKnown = traffic?.holdings
       ? []
-      : [`${name} runs an earlier release, which does not report what clients hold.`];
+      : [`${name} runs an earlier release, which does not report the resources that clients hold.`];
     if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown };
-    return { name, traffic: null, notKnown: [`${name} did not answer within ${formatDuration(PATIENCE_MS)}.`] };
+    return { name, traffic: null, notKnown: [`${name} did not respond within ${formatDuration(PATIENCE_MS)}.`] };
   } catch (error) {
     return { name, traffic: null, notKnown: [problemOf(member, error)] };
   }
@@ -137,13 +137,13 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   const samples = recording.samples.filter(isWithin);
   const lacking = (why: string): Counted => ({ name, traffic: traffic.length > 0 ? traffic : null, notKnown: [why] });
   if (problem !== null) return lacking(`${name}: ${problem}`);
-  if (samples.length === 0) return lacking(`${name} has no flight record of this period.`);
+  if (samples.length === 0) return lacking(`${name} has no flight record for this period.`);
   if (samples.some((sample) => callsIn(sample) === null))
     return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
   const firstCall = samples.find((sample) => totalOf(callsIn(sample) ?? {}) > 0);
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
-    return lacking(`${name} no longer has the lists of the beginning of this period.`);
+    return lacking(`${name} no longer has client statistics for the start of this period.`);
   // For old periods, lists are kept only around problems.
   const listed = union(
     traffic.map(({ atUnixMs, spanMs }) => ({ fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs })),
@@ -154,7 +154,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   const isDue = ({ atUnixMs }: { atUnixMs: number }) =>
     atUnixMs < Math.min(toUnixMs, recording.readAtUnixMs) - LIST_GAP_MS;
   if (samples.some((sample) => isDue(sample) && totalOf(callsIn(sample) ?? {}) > 0 && !isListed(sample)))
-    return lacking(`${name} has the lists of only a part of this period.`);
+    return lacking(`${name} has client statistics for only part of this period.`);
   return { name, traffic, notKnown: [] };
 }
 

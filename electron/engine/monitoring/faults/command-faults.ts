@@ -70,8 +70,8 @@ export class CommandFaults {
     throw new FailureError({
       kind: 'notInjected',
       host,
-      message: `The undo cannot be armed, so the command was not run. ${view.command?.failure?.message}`,
-      nextStep: `The login needs flock, setsid and timeout, and must be able to write ~/${FAULTS_FOLDER}.`,
+      message: `The undo command could not be set up, so the command was not run. ${view.command?.failure?.message}`,
+      nextStep: `The login user needs flock, setsid and timeout, and must be able to write to ~/${FAULTS_FOLDER}.`,
     });
   }
 

@@ -36,20 +36,20 @@ export function asHeld(view: CommandView, held: HeldCommand | null, nowUnixMs: n
     return withState(
       view,
       'unknown',
-      notUndone(view, `${host} has no record of the undo.`, 'Heal the fault, which runs it.'),
+      notUndone(view, `${host} has no record of the undo command.`, 'Heal the fault to run the undo command.'),
     );
   if (held === null) return { ...withState(view, 'healed', null), endedAtUnixMs: nowUnixMs };
   if (held.undoneMsAgo !== null) {
     const endedAtUnixMs = Math.max(view.injectedAtUnixMs, nowUnixMs - held.undoneMsAgo);
     return { ...withState(view, held.hasExpired ? 'expired' : 'healed', null), endedAtUnixMs };
   }
-  const after = held.run === 'cut' ? ' The command itself had been ended before.' : '';
+  const after = held.run === 'cut' ? ' The command itself had already been terminated.' : '';
   const failure =
     held.failedUndo &&
     notUndone(
       view,
       `The undo failed on ${host} with ${sayExit(held.failedUndo)}.${after}`,
-      `Remove the cause, or correct ~/${FAULTS_FOLDER}/${view.faultId}/undo on ${host}. Then heal the fault again.`,
+      `Fix the cause, or correct ~/${FAULTS_FOLDER}/${view.faultId}/undo on ${host}. Then heal the fault again.`,
     );
   const healsAtUnixMs = view.state === 'injecting' ? nowUnixMs + held.remainingMs : view.healsAtUnixMs;
   return { ...withState(view, held.isUndoing ? 'healing' : 'active', failure), healsAtUnixMs };

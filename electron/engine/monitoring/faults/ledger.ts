@@ -113,14 +113,14 @@ export class FaultLedger {
     if (view.endedAtUnixMs !== null) this.#tellEnd(view);
     else if (failure && !before?.command?.failure) this.#warn(view, failure.message);
     else if (view.state === 'active' && (before?.state ?? 'injecting') === 'injecting')
-      this.#tell(view.faultId, 'holds');
+      this.#tell(view.faultId, 'is active');
   }
 
   /** Forgets a command whose host can never be asked again, without calling it healed. */
   giveUp(view: FaultView): void {
     this.#faults.delete(view.faultId);
     this.#options.store.removeFault(view.faultId);
-    this.#warn(view, 'Its host was removed, so it is no longer followed.');
+    this.#warn(view, 'Its host was removed, so the fault is no longer tracked.');
   }
 
   #warn(view: FaultView, why: string): void {
@@ -255,7 +255,7 @@ export class FaultLedger {
     try {
       this.noteHeld(nodeId, await this.#options.agents.call(hostId, 'listFaults', { nodeId }), askedAtUnixMs);
     } catch (error) {
-      this.#options.log.debug({ node: nodeId, err: error }, 'faults not listed');
+      this.#options.log.debug({ node: nodeId, err: error }, 'could not list faults');
     } finally {
       this.#asking.delete(nodeId);
     }
@@ -300,7 +300,7 @@ export class FaultLedger {
     if (JSON.stringify(before) === JSON.stringify(next.view)) return void this.#faults.set(next.view.faultId, next);
     this.#put(next);
     if (next.view.endedAtUnixMs !== null) this.#tellEnd(next.view);
-    if (before?.state === 'injecting' && next.view.state === 'active') this.#tell(next.view.faultId, 'holds');
+    if (before?.state === 'injecting' && next.view.state === 'active') this.#tell(next.view.faultId, 'is active');
   }
 
   #put(fault: KnownFault): void {
@@ -313,11 +313,11 @@ export class FaultLedger {
     const view = this.#faults.get(faultId)?.view;
     if (!view) return;
     const at = new Date(view.healsAtUnixMs).toISOString().slice(11, 19);
-    this.#appendEvent(view, 'fault', `${what}: ${view.title}. It ends by itself by ${at} UTC.`);
+    this.#appendEvent(view, 'fault', `${what}: ${view.title}. It expires by ${at} UTC.`);
   }
 
   #tellEnd(view: FaultView): void {
-    const how = { healed: 'is healed', expired: 'ended at its deadline', notInjected: 'was not injected' };
+    const how = { healed: 'was healed', expired: 'expired', notInjected: 'was not injected' };
     this.#appendEvent(view, 'fault', `${how[view.state as keyof typeof how]}: ${view.title}.`);
   }
 }

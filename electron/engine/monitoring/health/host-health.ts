@@ -111,7 +111,7 @@ export class HostHealths {
         return [];
       } catch (error) {
         const { message } = failureOf(error);
-        return `${node} of ${cluster} may still compare with the earlier values. Accept them again when it works. ${message}`;
+        return `${node} of ${cluster} may still compare against the earlier values. Accept the new values again when the node is working. ${message}`;
       }
     };
     const warnings = (await Promise.all(this.#watches(hostId).map(tell))).flat();
@@ -228,7 +228,7 @@ export class HostHealths {
   async #forecast(hostId: string, mountPoint: string): Promise<Forecast> {
     const { history, clock } = this.#options;
     const key = `${diskSubject(hostId, mountPoint)}/usedRatio`;
-    let forecast: Forecast = { kind: 'none', why: 'it was not observed for long enough' };
+    let forecast: Forecast = { kind: 'none', why: 'it has not been monitored for long enough' };
     for (const windowMs of FORECAST_WINDOWS_MS) {
       const now = clock();
       const question = { keys: [key], fromUnixMs: now - windowMs, toUnixMs: now, maxPoints: 600, mean: true } as const;

@@ -98,7 +98,7 @@ export class PortProbes {
         if (isNewTurn) this.#noteBroken(clusterId);
       }
     } catch (error) {
-      log.error({ err: error }, 'client ports not probed');
+      log.error({ err: error }, 'could not probe client ports');
     }
   }
 
@@ -147,7 +147,7 @@ export class PortProbes {
           try {
             if (store.getCluster(clusterId) !== null) store.putDocument(WATCHED, clusterId, watched);
           } catch (error) {
-            log.warn({ err: error }, 'watched client ports not stored');
+            log.warn({ err: error }, 'could not save the list of monitored client ports');
           }
         },
       });
@@ -161,7 +161,7 @@ export class PortProbes {
       if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
         noteBrokenPaths(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
     } catch (error) {
-      log.warn({ err: error }, 'broken client ports not stored');
+      log.warn({ err: error }, 'could not save the list of unreachable client ports');
     }
   }
 

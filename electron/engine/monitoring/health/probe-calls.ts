@@ -19,7 +19,7 @@ export function probeHandlers(parts: ProbeCallParts) {
     settle: os.settle.handler(() => parts.probes.settle().then(() => ({}))),
     unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
       const { name: cluster } = parts.nodes.status(clusterId).cluster;
-      const act = { kind: 'portsUnwatch', title: `Stop watching the closed client ports of ${cluster}`, cluster };
+      const act = { kind: 'portsUnwatch', title: `Stop monitoring the closed client ports of ${cluster}`, cluster };
       const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : listed(paths));
       return { paths: await parts.audit.act(act, () => unwatch(parts, clusterId), say) };
     }),

@@ -72,7 +72,7 @@ export class GapFiller {
     const done = this.#queue
       .then(() => !this.#isOver(clusterId) && work())
       .catch((error: unknown) => {
-        if (!this.#isStopped) this.#parts.log.warn({ err: error, clusterId }, 'gaps of the history not filled');
+        if (!this.#isStopped) this.#parts.log.warn({ err: error, clusterId }, 'could not fill gaps in the history');
         return false;
       });
     this.#queue = done;
@@ -140,7 +140,7 @@ export class GapFiller {
       for (const { clusterId } of this.#parts.store.listClusters())
         if (this.#noteWatched(clusterId).hasGap) this.#fillSoon(clusterId);
     } catch (error) {
-      this.#parts.log.warn({ err: error }, 'the watched time was not saved');
+      this.#parts.log.warn({ err: error }, 'could not save the monitored period');
     }
   }
 

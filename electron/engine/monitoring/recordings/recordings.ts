@@ -106,7 +106,7 @@ async function untilTried(agents: HostContext['agents'], hostId: string): Promis
 
 export function problemOf(error: unknown, host: string): Advice {
   if (error instanceof AgentError && error.kind === 'badRequest')
-    return advice(`${host} runs an older release, which has no flight recorder. Apply the cluster to upgrade it.`, {
+    return advice(`${host} runs an older release, which has no flight recorder. Apply the plan to upgrade it.`, {
       kind: 'applyPlan',
     });
   return failureAsAdvice(failureOf(error, { host }));

@@ -38,7 +38,7 @@ export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus):
 }
 
 function targetOf(receiver: Receiver): string {
-  if (receiver.kind === 'mail') return `${receiver.to.join(', ')} by ${mailServerText(receiver)}`;
+  if (receiver.kind === 'mail') return `${receiver.to.join(', ')} via ${mailServerText(receiver)}`;
   const { origin, format, bearer, header } = receiver;
   const details = [format && `as ${formatLabels[format]}`, bearer && 'with a bearer token', header && `with ${header}`];
   return [origin, ...details.filter(Boolean)].join(', ');
@@ -81,7 +81,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
       kind: 'alertsSilenced',
       nodeIds: [],
       cause: `Alerts${host === null ? '' : ` about ${host}`} are silenced.`,
-      nextStep: `This ends by itself in ${formatDuration(roughly(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
+      nextStep: `The silence expires in ${formatDuration(roughly(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
     }),
   );
   const behind = members.filter(
@@ -91,7 +91,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
   const missing: Caution = {
     kind: 'dutiesMissing',
     nodeIds: behind.map(({ nodeId }) => nodeId),
-    cause: `The present settings for alerts and backups are not in effect on ${listed(behind.map(({ name }) => name))}.`,
+    cause: `The current alert and backup settings are not in effect on ${listed(behind.map(({ name }) => name))}.`,
     nextStep: 'Apply the plan.',
     remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
   };

@@ -37,7 +37,7 @@ it('shows what each node does, and apart from it what is only wanted', () => {
     'every 6 h, keeping 24 hourly, 7 daily and 4 weekly, not encrypted, on the hosts only (node-1); off (node-2)',
   );
   expect(backupsViewOf(behind).notApplied).toEqual(asWanted);
-  expect(sayFateOfBackups(behind).join()).toContain('no node sends any there');
+  expect(sayFateOfBackups(behind).join()).toContain('no node sends new backups there');
 });
 
 it('takes what was last applied for nodes that do not tell', () => {
@@ -66,7 +66,7 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
     ...sent,
     log: { version, restorable: revision && { revision, untilUnixMs: HOUR_MS - 20_000 }, trouble: null },
   });
-  expect(costOf(statusOf({}, undefined))).toContain('no backups off their hosts');
+  expect(costOf(statusOf({}, undefined))).toContain('no backups are sent off the hosts');
   expect(costOf(statusOf(hourly, { ...sent, ownDiskOf: 1 }))).toContain('own disk');
   expect(costOf(statusOf(hourly, { ...asWanted, lastAtUnixMs: null }))).toContain('has no backup');
   expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');
@@ -90,8 +90,8 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
     verification: { reading, doubtedVersion: 0, problem: null, ...found },
   });
   const byWriter = checked({ reading: { ...reading, isSecondHost: false } });
-  expect(costOf(statusOf(hourly, checked(), checked()))).toBe('no change of a key (verified by node-2 12 s ago)');
-  expect(costOf(statusOf(hourly, checked(), checked()), false)).toMatch(/^the writes of the last 20 s /);
+  expect(costOf(statusOf(hourly, checked(), checked()))).toBe('no key changes (verified by node-2 12 s ago)');
+  expect(costOf(statusOf(hourly, checked(), checked()), false)).toMatch(/^writes from the last 20 s /);
   expect(costOf(statusOf(hourly, byWriter))).toMatch(/^an unverified amount .*with one node/);
   expect(costOf(statusOf(hourly, byWriter, byWriter))).toContain('not been verified yet');
   expect(costOf(statusOf(hourly, checked(), checked({ doubtedVersion: 6, problem: { kind: 'broken' } })))).toContain(

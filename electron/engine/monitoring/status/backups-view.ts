@@ -150,7 +150,7 @@ export function backupCautions(status: ClusterStatus): Caution[] {
     cautions.push({
       kind: 'backupFolder',
       nodeIds: earlier.map(({ nodeId }) => nodeId),
-      cause: `Until an upgrade, ${listed(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
+      cause: `Until upgraded, ${listed(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
       nextStep: 'Apply the plan.',
       remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
     });
@@ -162,14 +162,14 @@ export function sayFateOfBackups(status: ClusterStatus): string[] {
   const view = backupsViewOf(status);
   if (!takesBackups(view) && view.settings.store === undefined)
     return [
-      'Scheduled backups are off; any earlier ones on its hosts are deleted too. Files that you saved yourself stay.',
+      'Scheduled backups are off; any earlier backups on the hosts are deleted too. Files that you saved manually are kept.',
     ];
   return [
-    `The scheduled backups on its hosts are deleted too. ${sayWhatOutlivesHosts(view)} Files that you saved yourself stay.`,
+    `The scheduled backups on the hosts are deleted too. ${sayWhatOutlivesHosts(view)} Files that you saved manually are kept.`,
   ];
 }
 
-export const MOUNT_IT = 'Mount the share there or choose another store, then test the backups.';
+export const MOUNT_IT = 'Mount the share there or choose another backup destination, then test the backups.';
 
 export function sayOwnDisk(path: string, host: string): string {
   return `${path} is on ${host}'s own disk, so the last backup is not off the hosts.`;

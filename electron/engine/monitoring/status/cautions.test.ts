@@ -11,7 +11,11 @@ const [logout, reboot] = [{ service: { endsAt: 'logout' } }, { service: { endsAt
 it('names the nodes that a logout or a reboot would leave down, and keeps the health', () => {
   const { cautions, health } = viewWith({ 1: reboot, 2: logout, 3: reboot });
   expect(cautions).toMatchObject([
-    { kind: 'endsAtLogout', cause: expect.stringMatching(/^node-2 on \S+ ends/), remedies: [{ kind: 'applyPlan' }] },
+    {
+      kind: 'endsAtLogout',
+      cause: expect.stringMatching(/^node-2 on \S+ stops when/),
+      remedies: [{ kind: 'applyPlan' }],
+    },
     { kind: 'downAfterReboot', cause: expect.stringMatching(/^node-1 and node-3 on .* stay down after a reboot/) },
   ]);
   expect(health.level).toBe('ok');

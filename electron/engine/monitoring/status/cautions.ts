@@ -11,8 +11,8 @@ type End = 'logout' | 'reboot';
 
 const effects: Readonly<Record<End, readonly [one: string, many: string]>> = {
   logout: [
-    "ends with its login's last session, such as this console's",
-    "end with their logins' last sessions, such as this console's",
+    "stops when its user's last login session closes, which may be this console's session",
+    "stop when their users' last login sessions close, which may be this console's sessions",
   ],
   reboot: ['stays down after a reboot', 'stay down after a reboot'],
 };
@@ -42,8 +42,8 @@ export function driveCautions({ cluster, members, hosts }: ClusterStatus): Cauti
     .map(({ nodeId, hostId }) => ({
       kind: 'drivesUnread',
       nodeIds: [nodeId],
-      cause: `The timer on ${hosts.get(hostId)?.name ?? hostId} no longer reads the drives, so one that fails raises no alert.`,
-      nextStep: `Apply the plan. If it is empty, see \`journalctl -u ${drivesTimerOf(nodeId).name}\` there.`,
+      cause: `The timer on ${hosts.get(hostId)?.name ?? hostId} no longer reads the drives, so a failing drive raises no alert.`,
+      nextStep: `Apply the plan. If the plan is empty, see \`journalctl -u ${drivesTimerOf(nodeId).name}\` on that host.`,
       remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
     }));
 }
@@ -52,10 +52,10 @@ function wayFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, end
   const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
   if (cluster.place === 'system') return advice('Apply the plan, which enables the unit again.', apply);
   const { user = 'USER', serviceManager } = hosts.get(hostId)?.facts ?? {};
-  if (serviceManager === 'none') return 'There is no systemd to start a node: start it yourself after each reboot.';
+  if (serviceManager === 'none') return 'The host has no systemd, so start the node manually after each reboot.';
   const restart = end === 'logout' ? ' If the plan is empty, restart the node.' : '';
   return advice(
-    `Let the login linger (\`loginctl enable-linger ${user}\` as root), then apply the plan.${restart}`,
+    `Enable lingering for the login user (\`loginctl enable-linger ${user}\` as root), then apply the plan.${restart}`,
     apply,
   );
 }

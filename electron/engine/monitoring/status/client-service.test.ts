@@ -39,9 +39,9 @@ describe('health', () => {
     const view = clusterView(observedExample({ voters: 3, change }));
     expect(view.health).toMatchObject({
       level: 'warn',
-      headline: expect.stringMatching(/^Ready for writes, but .* do not answer this console/),
+      headline: expect.stringMatching(/^Ready for writes, but .* do not respond to this console/),
     });
-    expect(view.health.detail).toContain('; their peers know that they work');
+    expect(view.health.detail).toContain('; their peers confirm that they are working');
     expect(view.quorum).toMatchObject({ working: 3, tolerates: 1 });
     expect(view.nodes[2]).toMatchObject({ condition: 'unknown', isVouchedFor: true });
   });

@@ -28,13 +28,13 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 const lost: Change = { ageMs: 60_000 };
 
 const table: [string, Example, string, string, string][] = [
-  ['all well', { voters: 3 }, 'ok', 'Ready for writes.', '3 of 3 nodes work, writes need 2; tolerates 1.'],
+  ['all well', { voters: 3 }, 'ok', 'Ready for writes.', '3 of 3 nodes work, writes need 2; tolerates 1 failure.'],
   [
     'nobody writes',
     { voters: 3, change: { 1: { writesPerSecond: 0 }, 2: { writesPerSecond: 0 }, 3: { writesPerSecond: 0 } } },
     'ok',
     'Ready for writes.',
-    '3 of 3 nodes work, writes need 2; tolerates 1.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure.',
   ],
   [
     'two cut off by a fault',
@@ -48,7 +48,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-4 and node-5 are cut off from the leader.',
-    '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 and node-5 are cut off by an injected fault.',
+    '3 of 5 nodes work, writes need 3; tolerates 0 more failures. node-4 and node-5 are cut off by an injected fault.',
   ],
   [
     'one with an alarm',
@@ -60,42 +60,42 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 raises an alarm.',
-    '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure. node-2: the disk is full; free some space.',
   ],
   [
     'two above their quota, and one that takes puts',
     { voters: 3, change: { 1: aboveQuota, 2: aboveQuota } },
     'warn',
     'Some puts are refused: node-1 and node-2 have reached the quota.',
-    '3 of 3 nodes work, writes need 2; tolerates 1. node-1 and node-2: memory is short: puts are refused.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
     'all that work are above their quota',
     { voters: 3, change: { 1: aboveQuota, 2: aboveQuota, 3: stopped } },
     'bad',
     'Puts are refused: node-1 and node-2 have reached the quota.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped. node-1 and node-2: memory is short: puts are refused.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-3 is stopped. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
     'one stopped',
     { voters: 3, change: { 3: stopped } },
     'warn',
     'Ready for writes, but node-3 is stopped.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-3 is stopped.',
   ],
   [
     'one host lost: unknown, never green',
     { voters: 3, change: { 3: lost } },
     'warn',
-    'Ready for writes, but node-3 does not answer.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not reporting: state unknown.',
+    'Ready for writes, but node-3 does not respond.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-3 is not reporting: state unknown.',
   ],
   [
     'two stopped',
     { voters: 3, change: { 1: minority, 2: stopped, 3: stopped } },
     'bad',
     'Writes have stopped: node-2 and node-3 are stopped.',
-    'Only 1 of 3 nodes works, writes need 2. node-1 waits for a quorum. node-2 and node-3 are stopped.',
+    'Only 1 of 3 nodes works, writes need 2. node-1 is waiting for a quorum. node-2 and node-3 are stopped.',
   ],
   [
     'the network is down, though all run',
@@ -109,7 +109,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 3, change: { 2: { sample: false, answeredPid: 102 } } },
     'warn',
     'Ready for writes, but node-2 is frozen.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is frozen: its process runs but does not answer.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is frozen: its process is running but does not respond.',
   ],
   [
     'all apart by a fault',
@@ -133,7 +133,7 @@ const table: [string, Example, string, string, string][] = [
     'two hosts lost',
     { voters: 3, change: { 2: lost, 3: lost } },
     'bad',
-    'Writes have stopped: node-2 and node-3 do not answer.',
+    'Writes have stopped: node-2 and node-3 do not respond.',
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not reporting: state unknown.',
   ],
   [
@@ -154,7 +154,7 @@ const table: [string, Example, string, string, string][] = [
     'the disks of a quorum hang',
     { voters: 3, change: { 2: { isDiskHanging: true }, 3: { isDiskHanging: true } } },
     'bad',
-    'Writes have stopped: node-2 and node-3 have a disk that hangs.',
+    'Writes have stopped: node-2 and node-3 have a hanging disk.',
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting, because their disks hang: a write has been pending for more than 5 s.',
   ],
   [
@@ -173,28 +173,28 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-3 has a full disk.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not voting. node-3: this node votes for nothing until there is room.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-3 is not voting. node-3: this node votes for nothing until there is room.',
   ],
   [
     'only the leader reaches a quorum',
     { voters: 5, change: { 2: spoke, 3: spoke, 4: spoke, 5: spoke } },
     'ok',
     'Ready for writes.',
-    '5 of 5 nodes work, writes need 3; tolerates 2. Writes stop if node-1 fails: the others cannot reach a quorum without it.',
+    '5 of 5 nodes work, writes need 3; tolerates 2 failures. Writes stop if node-1 fails: the others cannot reach a quorum without it.',
   ],
   [
     'two of five follow the leader, whose host is not heard',
     { voters: 5, change: { 1: lost, 4: stray, 5: minority } },
     'unknown',
     'The state is unknown: this console sees too few nodes.',
-    'This console sees 2 of 5 nodes working, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
+    'This console sees 2 of 5 nodes working, writes need 3. node-1 is not reporting: state unknown. node-4 is not following the leader. node-5 is cut off from the quorum.',
   ],
   [
     'the others are no members yet',
     { voters: 6, change: { 1: ofThree, 4: stray, 5: stray, 6: stray } },
     'ok',
-    'Ready for writes; a change of members did not finish.',
-    '3 of 3 nodes work, writes need 2; tolerates 1.',
+    'Ready for writes; a membership change did not finish.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure.',
   ],
   [
     'no leader yet',
@@ -208,7 +208,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'bad',
     'Writes are waiting for a leader.',
-    '3 of 3 nodes work, writes need 2; tolerates 1.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure.',
   ],
   [
     'failed with its reason',
@@ -218,7 +218,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 is down.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: the disk is full.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 has failed: the disk is full.',
   ],
   [
     'failed because of its data, with the way out',
@@ -233,7 +233,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 is down.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
   ],
   [
     'failed, with the last lines of its log',
@@ -248,7 +248,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 is down.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: it exited with code 5.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 has failed: it exited with code 5.',
   ],
   [
     'a disk that has damaged the log in many places',
@@ -262,7 +262,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 raises an alarm.',
-    '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk damaged the log, 3 times.',
+    '3 of 3 nodes work, writes need 2; tolerates 1 failure. node-2: the disk damaged the log 3 times.',
   ],
   [
     'started again and again with its reason',
@@ -277,7 +277,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 is down.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: it has failed 6 times.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is being restarted: it has failed 6 times.',
   ],
   [
     'a reason that ends with a question',
@@ -287,7 +287,7 @@ const table: [string, Example, string, string, string][] = [
     },
     'warn',
     'Ready for writes, but node-2 is starting.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: is the disk mounted?',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is being restarted: is the disk mounted?',
   ],
 ];
 
@@ -307,7 +307,7 @@ describe('is it fine?', () => {
       level: 'warn',
       headline: 'Ready for writes, but node-5 is cut off from the leader.',
       detail:
-        '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
+        '3 of 5 nodes work, writes need 3; tolerates 0 more failures. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
     });
     expect(say(3, { 1: minority, 5: minority })).toMatchObject({
       level: 'warn',
@@ -365,7 +365,7 @@ it('names a host that is short of CPU, and changes nothing for scripts', () => {
     shownLevel: 'warn',
     overload: {
       text: 'host-2 is short of CPU.',
-      nextStep: 'See what uses the CPU of host-2.',
+      nextStep: 'Check which programs are using the CPU on host-2.',
       hostIds: ['h-00000002'],
     },
   });

@@ -56,7 +56,7 @@ export function sayLaterGeneration(observed: ObservedCluster): Advice[] {
   );
   if (newest === ownOf(observed) || member === undefined) return [];
   const host = observed.hosts.get(member.hostId)?.name;
-  const text = `Another console has recovered or restored ${observed.cluster.name}. Take it over again.`;
+  const text = `Another console has recovered or restored ${observed.cluster.name}. Adopt the cluster again.`;
   return [advice(text, { kind: 'adoptCluster', host })];
 }
 

@@ -7,8 +7,8 @@ import type { ClusterStatus } from './cluster-status.ts';
 const steps: Readonly<Record<Resource, string>> = {
   watches: ', which frees its watches. Then make it cancel the watches that it no longer needs.',
   connections: ', which closes its surplus connections. Then make it reuse one connection.',
-  bufferedBytes: ', which frees its buffers. Then make it read its responses and send fewer requests at once.',
-  leases: ' and revoke its leases. Then make it reuse or revoke the leases that it takes.',
+  bufferedBytes: ', which frees its buffers. Then make it read its responses and send fewer concurrent requests.',
+  leases: ' and revoke its leases. Then make it reuse or revoke the leases that it creates.',
 };
 
 export function adviceForHolder({ client, resource }: Excess, names: { readonly cluster?: string } = {}): Advice {

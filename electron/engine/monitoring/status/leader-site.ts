@@ -15,7 +15,7 @@ export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: Me
 /** A sentence if none of the hosts is in the site. */
 export function emptySite(site: string | undefined, hosts: readonly Labelled[]): string[] {
   if (site === undefined || hosts.some((host) => labelOf(host, 'site') === site)) return [];
-  return [`The leader should be in site ${site}, but no host of the cluster has the label site=${site}.`];
+  return [`The preferred leader site is ${site}, but no host of the cluster has the label site=${site}.`];
 }
 
 /** undefined: no site is preferred. */
@@ -26,7 +26,7 @@ export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined 
   const leader = members.find(({ memberSlot }) => memberSlot === status.leader?.memberSlot);
   const isThere = leader === undefined ? null : isInLeaderSite(status, leader);
   const where = leader
-    ? `${leader.name} leads ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
+    ? `${leader.name} is the leader, ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
     : `Site ${site} is preferred, and no leader is known.`;
   const [reason] = [
     ...emptySite(
@@ -55,10 +55,10 @@ function notApplied(status: ClusterStatus, site: string): Advice[] {
 
 function sayObstacle(obstacle: SiteObstacle): string {
   if (obstacle.kind === 'unsteady')
-    return `It hands over once all links have been steady for ${formatDuration(obstacle.needsCalmMs)}.`;
+    return `Leadership is transferred once all links have been stable for ${formatDuration(obstacle.needsCalmMs)}.`;
   return {
-    chosen: 'An operator moved leadership there, so it stays until it is moved again.',
-    held: 'It stays while an operation, a drill or an injected fault is under way.',
-    noCandidate: 'No node of that site can take over: each is away, behind, slow or partly cut off.',
+    chosen: 'An operator transferred leadership to this node, so it remains the leader until the next transfer.',
+    held: 'Leadership is not transferred while an operation, a drill or an injected fault is in progress.',
+    noCandidate: 'No node in that site can take over: each is unavailable, behind, slow or partly cut off.',
   }[obstacle.kind];
 }

@@ -57,7 +57,7 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
   );
   expect([status.voters, status.leader?.memberSlot]).toEqual([[1], 1]);
   expect(unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : textOf(advice)))).toEqual([
-    'Another console has recovered or restored orders. Take it over again.',
+    'Another console has recovered or restored orders. Adopt the cluster again.',
   ]);
 });
 

@@ -56,7 +56,7 @@ export function wayWithoutQuorum({ members, quorumSize, cluster: { name: cluster
   const [furthest] = answering.toSorted((one, other) => decided(other) - decided(one));
   if (furthest === undefined || answering.length >= quorumSize) return null;
   return advice(
-    `If the other nodes are gone for good, recover ${cluster} from the disks that are left. A backup of what ${furthest.name} knows needs no quorum.`,
+    `If the other nodes are permanently lost, recover ${cluster} from the remaining disks. You can back up the data on ${furthest.name} without a quorum.`,
     { kind: 'recoverCluster', cluster },
     { kind: 'backUpFromNode', cluster, node: furthest.name },
   );

@@ -32,15 +32,15 @@ const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name
 const replace = ({ cluster, node, host }: Refusing): Remedy => ({ kind: 'replaceNode', cluster, node, host });
 
 const freeSpace = ({ node, host }: Refusing) =>
-  advice(`Free some space on ${host}; ${node} goes on by itself.`, runbook('disk-full'));
+  advice(`Free up some space on ${host}; ${node} resumes automatically.`, runbook('disk-full'));
 const raiseLimit = ({ node, host }: Refusing) =>
-  `Raise the limit on open files for ${node} on ${host}; it goes on by itself.`;
+  `Raise the open file limit for ${node} on ${host}; the node resumes automatically.`;
 const writeFiles = ({ cluster, node }: Refusing) =>
-  advice(`Apply the plan, which writes the configuration and keys of ${node} again.`, { kind: 'applyPlan', cluster });
+  advice(`Apply the plan to rewrite the configuration and keys of ${node}.`, { kind: 'applyPlan', cluster });
 
 const saveAndReplace = ({ node }: Refusing) =>
   advice(
-    `Back up what ${node} knows, which may be the only copy of acknowledged writes. Then replace it.`,
+    `Back up the data on ${node}, which may be the only copy of acknowledged writes. Then replace the node.`,
     runbook('replicas-differ'),
   );
 
@@ -55,14 +55,14 @@ function mendDisk(names: Refusing, { members }: ClusterStatus): Advice {
 
 const recover = ({ cluster, node }: Refusing) =>
   advice(
-    `The end of the log of ${node} says what is wrong with its data. Only a quorum can replace a node: if too few can be brought back, recover the cluster.`,
+    `Check the end of the log of ${node} to see what is wrong with its data. Replacing a node requires a quorum: if too few nodes can be brought back, recover the cluster.`,
     { kind: 'showLog', cluster, node },
     { kind: 'recoverCluster', cluster },
   );
 
 export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus): Advice {
   const names = namesOf(status, member);
-  const mount = `If a disk of ${names.host} is not mounted, mount it.`;
+  const mount = `If a disk on ${names.host} is not mounted, mount it.`;
   return hasLostMajority(status)
     ? advice(`${mount} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster: names.cluster })
     : advice(`${mount} Otherwise replace ${names.node}.`, replace(names));
@@ -83,21 +83,24 @@ function afterViolation(names: Refusing, status: ClusterStatus): Advice {
 const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
   dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
   superseded: ({ cluster, node }) =>
-    advice(`Apply the plan, which gives ${node} the present data and sets its own aside.`, {
+    advice(`Apply the plan, which gives ${node} the current data and sets its old data aside.`, {
       kind: 'applyPlan',
       cluster,
     }),
   badConfig: writeFiles,
   keyUnreadable: writeFiles,
   outOfMemory: (names) =>
-    advice(`See what holds the memory of ${names.host}, and free or add some; ${names.node} comes back by itself.`, {
-      kind: 'showHost',
-      ...names,
-    }),
+    advice(
+      `Check what is using memory on ${names.host}, and free or add memory; ${names.node} recovers automatically.`,
+      {
+        kind: 'showHost',
+        ...names,
+      },
+    ),
   diskFull: freeSpace,
   outOfDescriptors: raiseLimit,
   portUnavailable: ({ cluster, node, host }) =>
-    advice(`Free the port on ${host} that the log of ${node} names; it comes back by itself.`, {
+    advice(`Free the port on ${host} that is named in the log of ${node}; the node recovers automatically.`, {
       kind: 'showLog',
       cluster,
       node,
@@ -105,7 +108,7 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
   invariantViolated: afterViolation,
   diskStoodDown: (names) =>
     advice(
-      `Look at the disk of ${names.node}. Start the node if the disk is well, otherwise replace it.`,
+      `Check the disk of ${names.node}. Start the node if the disk is healthy; otherwise replace the node.`,
       { kind: 'startNode', cluster: names.cluster, node: names.node },
       runbook('disk-or-host-dead'),
     ),
@@ -118,7 +121,7 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
   memoryShort: ({ cluster }, status) =>
     adviceForHolders(status, ['leases'])[0] ??
     (status.cluster.settings?.quotaBytes === undefined
-      ? advice('Delete keys and compact the history, or give the hosts more memory.', runbook('quota-reached'))
+      ? advice('Delete keys and compact the history, or add memory to the hosts.', runbook('quota-reached'))
       : advice(
           'Raise the quota and apply the plan, or delete keys and compact the history.',
           { kind: 'raiseQuota', cluster },
@@ -137,10 +140,10 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
   peerLogDiffers: saveAndReplace,
   logsSplit: () =>
     advice(
-      'Start the nodes that are down, so that a majority takes a side. If none does, back up each side and restore the one to keep.',
+      'Start the nodes that are down, so that a majority can agree on one version of the data. If no majority agrees, back up each version and restore the version that you want to keep.',
       runbook('replicas-differ'),
     ),
-  peerRelease: ({ cluster, node }) => advice(`Apply the plan, which upgrades ${node}.`, { kind: 'applyPlan', cluster }),
+  peerRelease: ({ cluster, node }) => advice(`Apply the plan to upgrade ${node}.`, { kind: 'applyPlan', cluster }),
 };
 
 /** For a node that does not run. null: nothing is known to help. */
@@ -152,7 +155,7 @@ export function adviceWhileDown(
   const names = namesOf(status, member);
   // It refuses its data while they are renamed, but nothing is lost.
   if (member.moving)
-    return advice(`Apply the plan, which starts ${names.node} where its data are whole.`, {
+    return advice(`Apply the plan, which starts ${names.node} from the directory that has its complete data.`, {
       kind: 'applyPlan',
       cluster: names.cluster,
     });
@@ -179,7 +182,7 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
   );
   const expired =
     (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
-      ? [advice('Replace the certificates, which have expired.', wayToRenew(cluster.name, status.keys))]
+      ? [advice('Replace the expired certificates.', wayToRenew(cluster.name, status.keys))]
       : [];
   // A node cannot tell an injected fault from a real one.
   const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);
@@ -234,7 +237,7 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
     return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
   if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
-  return advice(`${names.host} is on. Check its SSH server, and the way to it from this console.`, showHost);
+  return advice(`${names.host} is up. Check its SSH server and the network path from this console.`, showHost);
 }
 
 /** The steps for the known causes, or else `otherwise`. */

@@ -17,7 +17,7 @@ export function describeQuorum(status: ClusterStatus): string[] {
   const { members, hosts, voters, evidence: nodes, consoleProbes: consolePaths = [] } = status;
   if (members.some(({ fresh }) => fresh)) return [margin(status), ...indispensable(status), ...losses(status)];
   const answering = answeringUnseen({ voters, nodes, consolePaths }).map(({ name }) => name);
-  const reads = answering.length === 0 ? [] : [`Reads through a quorum work at ${listed(answering)}.`];
+  const reads = answering.length === 0 ? [] : [`Quorum reads work on ${listed(answering)}.`];
   if (members.some((member) => isMissing(status, member))) return [...losses(status), ...reads];
   const count = new Set(members.map((member) => member.hostId)).size;
   const obstacles = [...hosts.values()].flatMap(({ failure }) =>
@@ -35,10 +35,12 @@ function margin(status: ClusterStatus): string {
   const nodes = `of ${voters.length} nodes`;
   if (verdictOf(status).situation.quorum.hasQuorum === null)
     return voters.length === 1
-      ? 'This console does not see its only node work.'
+      ? "This console cannot confirm that the cluster's only node is working."
       : `This console sees ${working.length} ${nodes} working, ${need}.`;
   if (voters.length === 1)
-    return working.length === 0 ? 'Its only node does not work.' : 'Its only node works, and must not fail.';
+    return working.length === 0
+      ? 'The only node is not working.'
+      : 'The only node is working; no failure can be tolerated.';
   if (working.length === 0) return `None of the ${voters.length} nodes works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
   const voting = members.filter((member) => member.standing === 'voter' && votes(member));
@@ -46,7 +48,7 @@ function margin(status: ClusterStatus): string {
   if (spare < 0 && leader === null && voting.length > working.length)
     return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
   if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
-  return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
+  return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''} ${spare === 1 ? 'failure' : 'failures'}.`;
 }
 
 /** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
@@ -63,7 +65,10 @@ function indispensable({ members, working, voters, cut, quorumSize }: ClusterSta
   return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
 }
 
-const VOUCHED: Reason = { one: '; its peers know that it works', many: '; their peers know that they work' };
+const VOUCHED: Reason = {
+  one: '; its peers confirm that it is working',
+  many: '; their peers confirm that they are working',
+};
 
 /** One sentence for each reason why members do not work. */
 export function losses(status: ClusterStatus): string[] {
@@ -90,7 +95,7 @@ export function alarmsOf({ members }: ClusterStatus): string[] {
     if (disabledBy.length > 0) return [];
     const alarms = sample?.activeAlarms ?? [];
     const damages = alarms.filter(({ kind }) => kind === 'logDamaged').length;
-    const counted = `the disk damaged the log, ${damages} times`;
+    const counted = `the disk damaged the log ${damages} times`;
     const texts = alarms.map(({ kind, text }) => (kind === 'logDamaged' && damages > 1 ? counted : text));
     return [...new Set(texts)].map((text) => ({ name, sentence: sentenceOf(text) }));
   });
@@ -139,14 +144,14 @@ export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
     return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
   if (isMissing(status, member))
     return {
-      one: 'is not found on its host, which may have been emptied or lack a disk',
-      many: 'are not found on their hosts, which may have been emptied or lack a disk',
+      one: 'is not found on its host, which may have been wiped or may be missing a disk',
+      many: 'are not found on their hosts, which may have been wiped or may be missing a disk',
     };
   if (isSilent(member) && status.vouchedFor.includes(member.memberSlot)) return be('too busy to report');
   if (isSilent(member))
     return {
-      one: 'is frozen: its process runs but does not answer',
-      many: 'are frozen: their processes run but do not answer',
+      one: 'is frozen: its process is running but does not respond',
+      many: 'are frozen: their processes are running but do not respond',
     };
   if (member.isDiskHanging) return hangingDisk;
   if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
@@ -197,7 +202,7 @@ function failedFor(service: MemberStatus['service'], status: ClusterStatus): Rea
       many: 'stopped to protect their data after internal safety checks failed; their logs name the violated invariants',
     };
   if (service?.exitReason === 'superseded')
-    return be('out of service: the cluster was recovered or restored meanwhile');
+    return be('out of service: the cluster was recovered or restored in the meantime');
   const why = service?.reason ? `: ${withoutLog(service.reason)}` : '';
   return { one: `has failed${why}`, many: `have failed${why}` };
 }
@@ -208,9 +213,9 @@ function startingFor(service: MemberStatus['service']): Reason {
 }
 
 function reasonOfStray({ memberSlot }: MemberStatus, { leader, cut }: ClusterStatus): Reason {
-  if (leader === null) return { one: 'takes part in an election', many: 'take part in an election' };
+  if (leader === null) return { one: 'is taking part in an election', many: 'are taking part in an election' };
   return cut.bothWays(memberSlot, leader.memberSlot)
-    ? { one: 'does not follow the leader', many: 'do not follow the leader' }
+    ? { one: 'is not following the leader', many: 'are not following the leader' }
     : be('cut off from the leader by an injected fault');
 }
 
@@ -221,7 +226,7 @@ function reasonOfMinority(member: MemberStatus, status: ClusterStatus): Reason {
   const alive = status.members.filter((one) => one.alive === true && one.standing === 'voter').length;
   return alive >= status.quorumSize
     ? be('cut off from the quorum')
-    : { one: 'waits for a quorum', many: 'wait for a quorum' };
+    : { one: 'is waiting for a quorum', many: 'are waiting for a quorum' };
 }
 
 /** True if an injected fault cuts it off from another member. */

@@ -14,7 +14,7 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
       ...away,
       state: 'running',
       clause: `“${running}” is running`,
-      advice: `Wait until “${running}” has ended.`,
+      advice: `Wait until “${running}” has finished.`,
     };
   const unfinished = unfinishedOf(status);
   // A former member is the result of a recovery that has finished.

@@ -9,7 +9,7 @@ export interface Refusing {
 
 export function wayOut({ cluster, node, host }: Refusing): Advice {
   return advice(
-    `The end of the log of ${node} says what is wrong with its data. If that cannot be repaired, replace the node. The new one can use the same host if that is healthy.`,
+    `Check the end of the log of ${node} to see what is wrong with its data. If the data cannot be repaired, replace the node. The new node can use the same host if the host is healthy.`,
     { kind: 'showLog', cluster, node },
     { kind: 'replaceNode', cluster, node, host },
   );

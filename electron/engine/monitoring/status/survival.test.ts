@@ -28,7 +28,7 @@ it.for<[string, Partial<Example>, string | undefined]>([
   ['a a b b c', {}, 'Writes survive the loss of any one rack.'],
   ['a a b b c', { change: { 3: down } }, 'The loss of rack a stops writes.'],
   ['a a b b c', { partition: [[1, 2, 4, 5], [3]] }, 'The loss of rack a stops writes.'],
-  ['a b -', {}, 'It is unknown whether the loss of rack a or b stops writes: host-3 has no label rack.'],
+  ['a b -', {}, 'It is unknown whether the loss of rack a or b stops writes: host-3 has no rack label.'],
   ['a a -', {}, 'The loss of rack a stops writes.'],
   ['a b c d -', {}, 'Writes survive the loss of any one rack.'],
   [
@@ -82,7 +82,10 @@ it('says why the leader is outside its site', () => {
         'a',
       ),
     ).leaderSite;
-  expect(viewOf('b', 'b', 'a')).toMatchObject({ isThere: false, text: expect.stringContaining('An operator moved') });
+  expect(viewOf('b', 'b', 'a')).toMatchObject({
+    isThere: false,
+    text: expect.stringContaining('An operator transferred'),
+  });
   expect(viewOf('b', 'a', 'a')).toMatchObject({
     text: expect.stringContaining('changed for node-2'),
     remedies: [{ kind: 'applyPlan' }],

@@ -38,8 +38,8 @@ function say({ key, stopsWrites, unknown }: Omit<Survival, 'text'>, voters: read
   const doubts = [
     ...who(
       voters.filter((voter) => labelOf(voter, key) === undefined),
-      `has no label ${key}`,
-      `have no label ${key}`,
+      `has no ${key} label`,
+      `have no ${key} label`,
     ),
     ...who(
       voters.filter(({ works }) => works === null),

@@ -28,30 +28,30 @@ interface Words {
 
 const words = {
   accessDenied: {
-    what: 'use the data folder, for lack of permission',
-    mend: ({ node, host }, { code, path = 'the data folder' }) =>
-      `On ${host}, let the user who runs ${node} own, read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''})`,
+    what: 'use the data directory, because permission is denied',
+    mend: ({ node, host }, { code, path = 'the data directory' }) =>
+      `On ${host}, make sure that the user who runs ${node} owns and can read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''})`,
   },
   readOnly: {
     what: 'write, because the file system is read-only',
     mend: ({ host }, { path = 'the data' }) =>
-      `On ${host}, mount the file system of ${path} for writing, and check it first if dmesg shows errors`,
+      `On ${host}, remount the file system of ${path} read-write, but check it first if dmesg shows errors`,
   },
   fileTooLarge: {
-    what: 'write, because the size of files is limited',
-    mend: ({ node, host }) => `On ${host}, lift the limit on the size of files for ${node} (LimitFSIZE, ulimit -f)`,
+    what: 'write, because of a file size limit',
+    mend: ({ node, host }) => `On ${host}, remove the file size limit for ${node} (LimitFSIZE, ulimit -f)`,
   },
   nameUnresolved: {
     what: 'resolve a host name',
     mend: ({ host }, { address }) => `Make the name ${address} resolve on ${host}, in DNS or in /etc/hosts`,
   },
   portTaken: {
-    what: 'listen, because another process has the port',
+    what: 'listen, because another process is using the port',
     mend: ({ host }, { address }) => `On ${host}, stop the process that listens on ${address} (ss -ltnp shows it)`,
   },
   addressMissing: {
-    what: 'listen, because the host lacks the address',
-    mend: ({ host }) => `Give ${host} its address back, or enter the new one for the host and apply the plan`,
+    what: 'listen, because the host does not have the address',
+    mend: ({ host }) => `Restore the address of ${host}, or enter the new address for the host and apply the plan`,
   },
 } as const satisfies Record<string, Words>;
 
@@ -87,8 +87,8 @@ export function adviceOnError(names: Names, erred: Erred): Advice | null {
   if (kind === null) return null;
   const mend = words[kind].mend(names, erred.systemError ?? {});
   if (kind === 'fileTooLarge')
-    return advice(`${mend}. Then start it.`, { kind: 'showHost', ...names }, { kind: 'startNode', ...names });
-  const text = `${mend}; ${names.node} goes on by itself.`;
+    return advice(`${mend}. Then start the node.`, { kind: 'showHost', ...names }, { kind: 'startNode', ...names });
+  const text = `${mend}; ${names.node} resumes automatically.`;
   if (kind === 'readOnly') return advice(text, { kind: 'readRunbook', runbook: 'disk-or-host-dead' });
   return advice(text, { kind: 'showHost', ...names }, { kind: 'showLog', ...names });
 }

@@ -58,9 +58,9 @@ export function isUnproven({ beginnings }: Pick<Cluster, 'beginnings'>): boolean
 }
 
 const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
-  restore: ['A restore', 'replaces all keys with those of the backup'],
-  undoRestore: ['Going back to earlier data', 'replaces all keys with the earlier ones'],
-  recover: ['A recovery', 'starts the nodes that are left with the recovered data'],
+  restore: ['A restore', 'replaces all keys with the keys in the backup'],
+  undoRestore: ['A rollback to earlier data', 'replaces all keys with the earlier keys'],
+  recover: ['A recovery', 'starts the remaining nodes with the recovered data'],
 };
 
 /** The state of an unfinished restore or recovery, with the ways on. null: there is none, or it still runs. */
@@ -75,29 +75,32 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
   const left = `${ofTime} did not finish`;
   // Only the recovery itself looks whether the lost majority is back.
   if (command === null && kind === 'recover')
-    return advice(`${left}. Continue it: it ${effect}.`, remedy('recoverCluster'));
+    return advice(`${left}. Continue the recovery, which ${effect}.`, remedy('recoverCluster'));
   if (command === null && stage === 'served')
-    return advice(`${left}, but its nodes have served. Apply the plan, which keeps their writes.`, apply);
-  const wayBack = 'The data from before is set aside, and you can go back to it afterwards.';
+    return advice(
+      `${left}, but its nodes have already served clients. Apply the plan, which keeps their writes.`,
+      apply,
+    );
+  const wayBack = 'The previous data is set aside, and you can roll back to it afterwards.';
   if (command === null) return advice(`${left}. Apply the plan to continue: it ${effect}. ${wayBack}`, apply);
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   switch (stage) {
     case 'served':
       return advice(
-        `${left}, but its nodes have served. Continue it or apply the plan: either keeps their writes.`,
+        `${left}, but its nodes have already served clients. Continue it or apply the plan: both options keep their writes.`,
         goOn,
         apply,
       );
     case 'abandoning':
-      return advice(`${ofTime} is partly abandoned. Abandon it again to finish that.`, abandon);
+      return advice(`${ofTime} is partly abandoned. Abandon it again to finish.`, abandon);
     case 'abandoned':
       return advice(
-        `${ofTime} was abandoned while a host did not answer, so its node cannot start. Abandon it again when the host is back.`,
+        `${ofTime} was abandoned while a host was not responding, so the node on that host cannot start. Abandon the change again when the host is back.`,
         abandon,
       );
     default:
       return advice(
-        `${left}. Continue it: it ${effect}. Or abandon it: the nodes then start with the data that they had.`,
+        `${left}. Continue it, which ${effect}. Or abandon it, so that the nodes start with their previous data.`,
         goOn,
         abandon,
       );

@@ -72,7 +72,7 @@ export function unfinishedOf(status: ClusterStatus): Unfinished[] {
     ...apply(status),
     ...steps(status),
     ...unfinishedMembers(status),
-    ...all('former', 'a former member is left', formerMembers(status)),
+    ...all('former', 'a former member remains', formerMembers(status)),
     ...certificates(status),
     ...settings(status),
   ];
@@ -80,7 +80,7 @@ export function unfinishedOf(status: ClusterStatus): Unfinished[] {
   const canAbandon = abandoned.every(({ stays = [] }) => stays.length === 0);
   const completed = (one: Unfinished): Unfinished => {
     const isOffered = ({ kind }: Remedy) => kind !== 'abandonChange' || (canAbandon && abandoned.includes(one));
-    const reached = one.stored?.reached ? ` Its last finished step was “${one.stored.reached}”.` : '';
+    const reached = one.stored?.reached ? ` The last completed step was “${one.stored.reached}”.` : '';
     const said = advice(
       `${textOf(one.advice)}${reached}`,
       ...(remediesOf([one.advice]).remedies ?? []).filter(isOffered),
@@ -136,15 +136,15 @@ function destruction(status: ClusterStatus): Unfinished {
       advice: advice(`${cluster} is partly removed from its hosts. Destroy it again to continue.`, destroy),
       stays: [advice(`${cluster} is partly deleted, which cannot be undone. Destroy it again to finish.`, destroy)],
     };
-  const text = `A destruction of ${cluster} did not finish, and has deleted nothing. Destroy it again to continue, or abandon that.`;
+  const text = `Destroying ${cluster} did not finish, and nothing has been deleted. Destroy it again to continue, or abandon the change.`;
   return {
     ...found,
     advice: advice(text, destroy, abandon(status)),
-    ifAbandoned: `${cluster} is to stay, with its data.`,
+    ifAbandoned: `${cluster} and its data will be kept.`,
   };
 }
 
-const RESEEDS = { restore: 'a restore', undoRestore: 'going back to earlier data', recover: 'a recovery' };
+const RESEEDS = { restore: 'a restore', undoRestore: 'a rollback to earlier data', recover: 'a recovery' };
 
 function reseed(status: ClusterStatus): Unfinished[] {
   const { cluster, members, leaving, hosts } = status;
@@ -156,7 +156,7 @@ function reseed(status: ClusterStatus): Unfinished[] {
   if (command === null) {
     // Its arguments are unknown, so an apply continues a restore.
     const blocks = isBlocking && (kind === 'recover' ? 'all' : 'allButApply');
-    const stays = ['An earlier release began it, so it can only be finished and then undone.', said];
+    const stays = ['An earlier release started this change, so it can only be finished and then undone.', said];
     return [{ kind: 'reseed', clause, advice: said, blocks, stays }];
   }
   const waiting = [...members, ...leaving].filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
@@ -165,19 +165,21 @@ function reseed(status: ClusterStatus): Unfinished[] {
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   const isSeen = stage === 'begun' && isSeenToServe(status);
   const cannot = advice(
-    'The new data has served, so it cannot be abandoned. Continue the change, and then undo it.',
+    'The new data has already been served to clients, so the change cannot be abandoned. Continue the change, and then undo it.',
     goOn,
   );
   return [
     {
       kind: 'reseed',
       clause,
-      advice: isSeen ? advice('The new data has served. Continue the change, which keeps its writes.', goOn) : said,
+      advice: isSeen
+        ? advice('The new data has already been served to clients. Continue the change, which keeps its writes.', goOn)
+        : said,
       stored: storedAs(status, kind === 'recover' ? 'clusterRecover' : 'clusterRestore'),
       blocks: isBlocking && 'all',
       stays: isSeen || stage === 'served' ? [cannot] : [],
       ifAbandoned:
-        'The nodes get the data from before back, and start with it. If the new data has taken a write by then, nothing is abandoned.',
+        'The nodes start with their previous data. If a write to the new data has been accepted by then, nothing is abandoned.',
     },
   ];
 }
@@ -188,7 +190,7 @@ function apply(status: ClusterStatus): Unfinished[] {
   const stored = storedAs(status, 'clusterCreate');
   const [clause, goOn] =
     stored?.order?.kind === 'abandonChange'
-      ? ['last change was abandoned', 'Apply the plan, which makes all hosts alike again.']
+      ? ['last change was abandoned', 'Apply the plan to make all hosts consistent again.']
       : ['last change did not finish', 'Apply the plan to continue.'];
   // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
   const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? [abandon(status)] : [];
@@ -204,13 +206,16 @@ function steps(status: ClusterStatus): Unfinished[] {
   const isPending = cluster.lastApplied !== undefined || members.some(({ service }) => service?.state === 'stopped');
   const goOn = ({ kind, order }: UnfinishedChange): [string, ...Remedy[]] =>
     kind === 'clusterRestart' && isPending
-      ? ['A stopped node or new settings hold it up. Apply the plan', { kind: 'applyPlan', cluster: cluster.name }]
+      ? [
+          'It is blocked by a stopped node or by new settings. Apply the plan',
+          { kind: 'applyPlan', cluster: cluster.name },
+        ]
       : ['Run it again to continue', ...(order ? [order] : [])];
   const clause = 'the last change did not finish';
   return storedChanges.flatMap((stored): Unfinished[] => {
     const [text, ...ways] = goOn(stored);
-    const said = advice(`“${stored.title}” did not finish. ${text}, or abandon it.`, ...ways, abandon(status));
-    const ifAbandoned = `The rest of “${stored.title}” is given up. What it has done stays.`;
+    const said = advice(`“${stored.title}” did not finish. ${text}, or abandon the change.`, ...ways, abandon(status));
+    const ifAbandoned = `The remaining steps of “${stored.title}” are abandoned. Completed steps are not reverted.`;
     return stored.skipsDone ? [{ kind: 'steps', clause, advice: said, stored, ifAbandoned }] : [];
   });
 }
@@ -218,24 +223,24 @@ function steps(status: ClusterStatus): Unfinished[] {
 function settings(status: ClusterStatus): Unfinished[] {
   const { cluster } = status;
   if (cluster.lastApplied === undefined) return [];
-  const text = 'Apply the plan to give the nodes the new settings, or abandon them.';
+  const text = 'Apply the plan to send the new settings to the nodes, or abandon the change.';
   return [
     {
       kind: 'settings',
       clause: 'new settings are not applied',
       advice: advice(text, { kind: 'applyPlan', cluster: cluster.name }, abandon(status)),
       isHidden: true,
-      ifAbandoned: `Timeouts and settings go back to those that were last applied. Given up: ${notAppliedOf(cluster).join(', ')}.`,
+      ifAbandoned: `Timeouts and settings revert to the last applied values. Discarded: ${notAppliedOf(cluster).join(', ')}.`,
     },
   ];
 }
 
 const afterKeys: Readonly<Record<Abandoned, string>> = {
-  sameAuthority: 'The nodes are to keep the certificates that were issued for them so far.',
+  sameAuthority: 'The nodes will keep the certificates that were issued for them so far.',
   oldAuthority:
-    "The replacement of the CA is given up, and the clients' files on this computer fit the present one again. After the apply, clients with files of the given-up CA are refused.",
+    'The CA replacement is abandoned, and the client files on this computer match the current CA again. After the plan is applied, clients with files from the abandoned CA are refused.',
   newAuthority:
-    'The old CA cannot be brought back, so the new one is to be the only one, without further stages. After the apply, clients need the files that are on this computer, and writes may pause for some seconds.',
+    'The old CA cannot be restored, so the new CA will become the only CA, without further stages. After the plan is applied, clients need the files that are on this computer, and writes may pause for a few seconds.',
 };
 
 function certificates(status: ClusterStatus): Unfinished[] {
@@ -249,7 +254,7 @@ function certificates(status: ClusterStatus): Unfinished[] {
     stays: why ? [why, ...texts] : [],
   };
   // The replacement comes after the nodes that an earlier one has left out.
-  return all('certificates', 'a change of certificates is unfinished', texts).map((one, at) =>
+  return all('certificates', 'a certificate change is unfinished', texts).map((one, at) =>
     at === texts.length - 1 ? { ...one, ...ofReplacement } : one,
   );
 }
@@ -260,14 +265,14 @@ function whyKeysStay({ keys, members }: ClusterStatus): string | null {
     return 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.';
   const isEarlier = members.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return keys.ifAbandoned === 'newAuthority' && isEarlier
-    ? 'This replacement cannot be abandoned any more, because nodes of an earlier release must go through its stages.'
+    ? 'This replacement can no longer be abandoned, because nodes that run an earlier release must go through its stages.'
     : null;
 }
 
 function unfinishedMembers(status: ClusterStatus): Unfinished[] {
   const { members, leaving } = status;
   const { name: cluster, lifecycle } = status.cluster;
-  const clause = 'a change of members did not finish';
+  const clause = 'a membership change did not finish';
   const on = (member: MemberDesired) => `${member.name} on ${hostOf(status, member)}`;
   const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
   const storedFor = (member: MemberDesired) => storedAs(status, 'membersChange', hostOf(status, member));
@@ -281,13 +286,13 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
   const sayJoining = (member: MemberStatus): Advice => {
     const [old, place] = [replacedBy(member), { cluster, host: hostOf(status, member), ...folderOf(member) }];
     if (old) {
-      const text = `${on(member)} is to replace ${old.name}${old.hostId === member.hostId ? ' there' : ''}. Replace it again to continue.`;
+      const text = `${on(member)} is meant to replace ${old.name}${old.hostId === member.hostId ? ' on the same host' : ''}. Run the replacement again to continue.`;
       return advice(text, { kind: 'replaceNode', node: old.name, ...place }, abandon(status));
     }
     return advice(
       member.standing === 'learner'
-        ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
-        : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
+        ? `${on(member)} is a learner and does not vote. Add it again to continue, or remove it.`
+        : `${on(member)} is not in the cluster. Add a new node on that host, or remove the leftover node.`,
       { kind: 'addNode', ...place },
       { kind: 'removeNode', cluster, node: member.name },
       abandon(status),
@@ -297,7 +302,7 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
     member.isAbandoned
       ? advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster })
       : advice(
-          `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
+          `${on(member)} was removed, but its host was not cleaned up. Remove the node again. If the host is permanently lost, remove it from the fleet.`,
           { kind: 'removeNode', cluster, node: member.name },
           { kind: 'forgetHost', host: hostOf(status, member) },
         );
@@ -314,11 +319,11 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
         stored: storedFor(member),
         isHidden,
         nodeId: member.nodeId,
-        ifAbandoned: `${member.name}, which does not vote, is to be removed with its data.`,
+        ifAbandoned: `${member.name}, which does not vote, will be removed with its data.`,
         // Giving up a node that has become a voter unseen could take the quorum for good.
         stays: isServing(status)
           ? []
-          : ['Only a quorum knows whether the new node votes already.', ...nextStepsOf(status)],
+          : ['A quorum is needed to determine whether the new node is already a voter.', ...nextStepsOf(status)],
       }),
     ),
     ...members
@@ -328,12 +333,12 @@ function unfinishedMembers(status: ClusterStatus): Unfinished[] {
           kind: 'members',
           clause,
           advice: advice(
-            `The data of ${on(member)} are half moved. Move the node again with the same folder, or apply the plan to give the move up.`,
+            `The data of ${on(member)} is only partly moved. Move the node again with the same directory, or apply the plan to abandon the move.`,
             { kind: 'moveNode', cluster, node: member.name, folder: member.moving?.to ?? undefined },
             { kind: 'applyPlan', cluster },
           ),
           stored: storedAs(status, 'membersChange'),
-          ifAbandoned: `The data of ${member.name} are to stay where they are whole.`,
+          ifAbandoned: `The data of ${member.name} will stay in the directory that has the complete copy.`,
         }),
       ),
     ...all('members', clause, left.map(sayLeaving)),
@@ -355,7 +360,7 @@ function sayFormer(
 ): Advice {
   if (former?.isRival)
     return advice(
-      `${node} on ${host} ${sayRival(cluster)}. Keep clients away from one of them, and choose which goes on.`,
+      `${node} on ${host} ${sayRival(cluster)}. Keep clients away from one of the clusters, and choose which cluster to keep.`,
       {
         kind: 'readRunbook',
         runbook: 'majority-lost',
@@ -363,13 +368,13 @@ function sayFormer(
     );
   return former?.hasStoodDown
     ? advice(
-        `${node} on ${host} is a former member, and is stopped for good. Its data may have writes that the recovery lacks, and can be saved as a backup. Replacing or removing the node deletes them.`,
+        `${node} on ${host} is a former member, and is permanently stopped. Its data may contain writes that the recovery lacks, and can be saved as a backup. Replacing or removing the node deletes this data.`,
         { kind: 'showSetAside', cluster },
         { kind: 'replaceNode', cluster, node, host },
         { kind: 'removeNode', cluster, node },
       )
     : advice(
-        `${node} on ${host} is a former member that was not reached since the recovery. If it runs, it may serve clients with the old data: keep them away from it. If the host is gone for good, remove it from the fleet.`,
+        `${node} on ${host} is a former member that has not been reached since the recovery. If it is running, it may serve clients with the old data: keep clients away from it. If the host is permanently lost, remove it from the fleet.`,
         { kind: 'forgetHost', host },
       );
 }

@@ -28,12 +28,12 @@ export function sayUnmanaged(status: ClusterStatus): Advice[] {
     const member = status.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
     if (member === undefined)
       return advice(
-        `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan. If another console did, take over the record.`,
+        `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan. If another console did, adopt the cluster again.`,
         { kind: 'applyPlan', cluster },
         { kind: 'adoptCluster' },
       );
     const { name, nodeId, address, peerPort, clientPort } = member;
-    const added = `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.`;
+    const added = `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not monitored by this console.`;
     if (status.voters.includes(slot)) return added;
     return advice(`${added} If it has never run, add a node on that host with these ports to install it.`, {
       kind: 'addNode',

@@ -27,7 +27,7 @@ it.each<[string, string, Change[], number[][]?]>([
   ['Start node-2 and node-3. Heal the injected faults.', 'startNode', [alone, stopped, stopped], [[1], [2], [3]]],
   ['Restart node-2.', 'restartNode', [alone, frozen, lost]],
   ['Start node-2.', 'startNode', [alone, stopped, lost, lost, lost]],
-  ['Check power, network and SSH of host-2 and host-3.', 'showHost', [alone, lost, lost]],
+  ['Check the power, network and SSH access of host-2 and host-3.', 'showHost', [alone, lost, lost]],
   ['Check the disk of host-2. If it is dead, replace the node.', 'showHost', [{}, { isDiskHanging: true }, lost]],
 ])('%s', (...[nextStep, kind, nodes, partition]) => {
   const { wayOut, health } = viewOf(nodes, {}, partition);
@@ -61,7 +61,7 @@ describe("Synod's own work", () => {
       unfinished: [],
     });
     const left = viewOf(growing.with(2, {}));
-    expect(left.health.headline).toBe('Ready for writes; a change of members did not finish.');
+    expect(left.health.headline).toBe('Ready for writes; a membership change did not finish.');
     expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
   });
 

@@ -67,7 +67,7 @@ function askPrometheus(parts: HistoryParts, question: HistoryQuestion): Promise<
   if (url === null)
     throw new FailureError({
       kind: 'noPrometheus',
-      message: 'No Prometheus server is set as a source of history.',
+      message: 'No Prometheus server is configured as a history source.',
       nextStep: "Set its address, or use this console's own history.",
       remedies: [{ kind: 'setPrometheus' }],
     });

@@ -86,5 +86,5 @@ function ringColumns({ rings }: History, { keys, from, to }: SeriesSelection): R
 
 function reasonOf(error: unknown): string {
   const why = error instanceof Error ? error.message : String(error);
-  return `Only what is in memory is shown: the history file cannot be read (${why}).`;
+  return `Only the data in memory is shown: the history file cannot be read (${why}).`;
 }

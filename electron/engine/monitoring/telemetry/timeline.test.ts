@@ -53,7 +53,7 @@ describe('the timeline', () => {
     now += 2000;
     timeline.tick();
     timeline.tick();
-    expect(told()).toEqual(['node-2 leads under ballot 3.2']);
+    expect(told()).toEqual(['node-2 is the leader under ballot 3.2']);
   });
 
   it('tells the loss of a peer once, and its return only then', () => {
@@ -148,7 +148,7 @@ describe('the timeline', () => {
     from(1, [first]);
     from(2, [second]);
     settle();
-    expect(told()).toEqual(['node-2 leads under ballot 2.2', 'node-1 leads under ballot 1.1']);
+    expect(told()).toEqual(['node-2 is the leader under ballot 2.2', 'node-1 is the leader under ballot 1.1']);
   });
 
   it('tells that a host is lost and heard again, not each attempt', () => {

@@ -253,7 +253,7 @@ export class Timeline {
       hostId: leader?.hostId ?? null,
       nodeId: leader?.nodeId ?? null,
       level: 'leader',
-      subject: `${leader?.name ?? `member ${change.memberSlot}`} leads`,
+      subject: `${leader?.name ?? `member ${change.memberSlot}`} is the leader`,
       text: `under ballot ${formatBallot(ballot)}${waited}`,
       atUnixMs: change.atUnixMs,
     });

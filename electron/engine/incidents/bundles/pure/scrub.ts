@@ -31,7 +31,7 @@ const secretForms: readonly (readonly [RegExp, string])[] = [
 export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bundle {
   const journal = bundle.journal.filter(isHarmless);
   const dropped = bundle.journal.length - journal.length;
-  const notice = `Logs of the hosts: other programs may log secrets. Lines left out: ${dropped}.`;
+  const notice = `Host logs: other programs may log secrets. Lines omitted: ${dropped}.`;
   const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
   const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
   const clean = (text: string) => replace(secretForms.reduce((rest, [form, by]) => rest.replace(form, by), text));
@@ -48,7 +48,7 @@ const TITLES_WITHOUT_KEYS = new Map([
   ['keyDelete', 'Delete a key'],
   ['keyRestore', 'Restore a key'],
   ['keysImportFile', 'Import keys'],
-  ['keysUndo', 'Undo changes of keys'],
+  ['keysUndo', 'Undo key changes'],
   ['leaseRevoke', 'Revoke a lease'],
 ]);
 

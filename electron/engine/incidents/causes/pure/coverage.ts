@@ -71,7 +71,7 @@ function sayUncovered(effect: Period, causes: readonly Period[]): string[] {
           ? 'the first'
           : gap.toUnixMs === effect.toUnixMs
             ? 'the last'
-            : 'a stretch of';
+            : 'a period of';
       return `No cause is known for ${part} ${lasted(gap)}.`;
     });
 }

@@ -32,5 +32,5 @@ export function deletionInWords(deletion: MassDeletion): string {
   const revisions =
     fromRevision === toRevision ? `revision ${toRevision}` : `revisions ${fromRevision} to ${toRevision}`;
   const by = stamp === null ? '; the author is not recorded' : ` by ${authorName(stamp.author)}`;
-  return `${deletedKeys(deletion)}${prefix === '' ? '' : ` below ${prefix}`} were deleted in ${revisions}${by}.`;
+  return `${deletedKeys(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
 }

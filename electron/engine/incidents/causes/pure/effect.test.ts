@@ -8,7 +8,7 @@ const effect = () => explain(facts, 'UTC').effect?.text;
 
 test.for([
   [7000, 'Writes stopped for 20 s from 14:02:14.'],
-  [5, 'Writes stopped for 6 s from 14:02:21 (and 2 more times, 18 s in all).'],
+  [5, 'Writes stopped for 6 s from 14:02:21 (and 2 more times, 18 s in total).'],
 ] as const)('a decision every 7 s, for writes that took %i ms', ([commitP50Ms, text]) => {
   for (const { samples } of facts.nodes)
     for (const [second, sample] of samples.slice(14, 35).entries())

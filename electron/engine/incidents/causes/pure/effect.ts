@@ -131,7 +131,7 @@ const isWaitedFor = (sample: Sample) => sample.undecidedSlots || sample.pendingR
 function againOf(stop: Period, all: readonly Period[]): string {
   const more = all.filter((one) => one !== stop).length;
   if (more === 0) return '';
-  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in all`;
+  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in total`;
 }
 
 /** A node that is down records nothing of the clients that try to reach it. */
@@ -264,13 +264,14 @@ export function leadership(facts: IndexedFacts, { leaders, reasons, isNamed }: L
   const [first, second] = leaders;
   if (first === undefined) return null;
   if (leaders.length > 2) return `the leader changed ${leaders.length - 1} times`;
-  if (second !== undefined) return `${second.name} took the lead${isNamed ? '' : ` from ${first.name}`}`;
+  if (second !== undefined) return `${second.name} took over leadership${isNamed ? '' : ` from ${first.name}`}`;
   if (isNamed) return null;
   const own = reasons.filter(({ nodes }) => nodes.length === 1);
   // Nodes that are restarted one after another take no majority away.
   const [troubled = new Set<NodeFacts>()] = own
     .map((one) => new Set(own.flatMap((other) => (other === one || sharedMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);
-  if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < facts.nodes.length / 2) return `${first.name} led`;
-  return `${first.name} was the leader and had to wait, because it has no majority without ${namesOf([...troubled])}`;
+  if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < facts.nodes.length / 2)
+    return `${first.name} was the leader`;
+  return `${first.name} was the leader and had to wait, because it had no majority without ${namesOf([...troubled])}`;
 }

@@ -19,23 +19,23 @@ import { lasted } from './words.ts';
 
 /** The cause that each exit belongs to, and what it says after the node's name. All others belong to `failed`. */
 const exits: Readonly<Partial<Record<ExitReason, readonly [cause: string, text: string]>>> = {
-  diskReadOnly: ['diskFailed', 'found the file system of its data read-only'],
-  accessDenied: ['accessDenied', 'was kept from its data'],
-  diskFailed: ['diskFailed', 'ended on an error of its disk'],
-  diskStoodDown: ['diskFailed', 'stood down after repeated errors of its disk'],
+  diskReadOnly: ['diskFailed', 'found its data on a read-only file system'],
+  accessDenied: ['accessDenied', 'was denied access to its data'],
+  diskFailed: ['diskFailed', 'exited after a disk error'],
+  diskStoodDown: ['diskFailed', 'shut down after repeated disk errors'],
   entryDamaged: ['diskFailed', 'found that its disk had damaged the log'],
-  diskFull: ['diskFull', 'found no space on its disk to start'],
+  diskFull: ['diskFull', 'could not start because its disk was full'],
   outOfDescriptors: ['outOfDescriptors', 'ran out of file descriptors'],
   keyUnreadable: ['filesUnusable', 'could not read its key or certificate file'],
   badConfig: ['filesUnusable', 'could not use its configuration or certificates'],
-  notStarted: ['filesUnusable', 'could not be started for lack of its program, user or folders'],
+  notStarted: ['filesUnusable', 'could not be started because its program, user or directories were missing'],
   dataRefused: ['dataLost', 'refused to start with missing, damaged or foreign data'],
-  watchdog: ['paused', 'froze until the watchdog ended it'],
+  watchdog: ['paused', 'froze until the watchdog terminated it'],
   portUnavailable: ['failed', 'could not listen on its port'],
-  dataLocked: ['failed', 'found its data folder in use by another process'],
-  stateDiverged: ['failed', 'ended because its state differed from that of the others'],
+  dataLocked: ['failed', 'found its data directory in use by another process'],
+  stateDiverged: ['failed', 'exited because its state differed from the other nodes'],
   invariantViolated: ['failed', 'stopped because an internal safety check failed'],
-  superseded: ['failed', 'stood down because the cluster had gone on without it'],
+  superseded: ['failed', 'shut down because the cluster had continued without it'],
 };
 
 /** The cause that each alarm belongs to. All others belong to `alarmRaised`. */
@@ -73,7 +73,7 @@ const causeOf = (absence: Absence) =>
 
 export const showLog = ({ name }: NodeFacts): Remedy => ({ kind: 'showLog', node: name });
 export const readLog = (node: NodeFacts) =>
-  advice(`The log of ${node.name} has the error and what to do about it.`, showLog(node));
+  advice(`See the log of ${node.name} for the error and how to fix it.`, showLog(node));
 
 interface Ending {
   readonly cause: string;
@@ -107,8 +107,8 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
           time: `${facts.at(absence.fromUnixMs)}${isBack ? ` and ${back}` : ''}`,
           evidence: [
             ...(act ? [inAudit(act)] : []),
-            inJournal(absence, node, `The record and the log of ${node.name} show that it ${what}.${unasked}`),
-            inChart(absence, nodeSeries(facts.nodes, 'decidedUpTo'), `${node.name} has no samples of that time.`),
+            inJournal(absence, node, `The flight record and the log of ${node.name} show that it ${what}.${unasked}`),
+            inChart(absence, nodeSeries(facts.nodes, 'decidedUpTo'), `${node.name} has no samples for that time.`),
           ],
           advice:
             mendError(node, absence) ?? (absence.isOver ? mend(node, act?.who) : joined([mend(node, act?.who), start])),

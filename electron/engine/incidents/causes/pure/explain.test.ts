@@ -20,7 +20,7 @@ test('what is ruled out has the measured figures, also on a busy host', () => {
     .ruledOut.map(({ text }) => text)
     .join(' ');
   expect(texts).toContain('pause of an event loop was 9 ms');
-  expect(texts).toContain('sync of a sample took at most 1 ms');
+  expect(texts).toContain('sync in any sample took at most 1 ms');
 });
 
 test('the slow disk is named, not the leader that waited for it', () => {
@@ -38,8 +38,8 @@ test('the slow disk is named, not the leader that waited for it', () => {
   });
   expect(explain(facts, 'UTC').sentence).toBe(
     'Commits took up to 2 s for 10 s from 14:02:20: node-3 on db3 was stopped by ann@desk; ' +
-      "node-2's disk on db2 took 1.9 s a sync (the device was slow); " +
-      'node-1 was the leader and had to wait, because it has no majority without node-2 and node-3.',
+      "node-2's disk on db2 took 1.9 s per sync (the device was slow); " +
+      'node-1 was the leader and had to wait, because it had no majority without node-2 and node-3.',
   );
 });
 
@@ -60,7 +60,7 @@ test.for([
     expect.arrayContaining([
       expect.stringContaining('node-2 on db2 was killed by ann@desk at'),
       expect.stringContaining('node-3 on db3 was killed at'),
-      'ann@desk asked for another leader at 14:02:35',
+      'ann@desk requested a leadership transfer at 14:02:35',
     ]),
   );
 });
@@ -76,7 +76,7 @@ test('the period of an incident is explained by that incident, not by something 
     incidents: [{ clusterId: facts.clusterId, beganAtUnixMs: at(46), endedAtUnixMs: null }],
   });
   expect(explain(facts, 'UTC').sentence).toBe(
-    'Writes through node-3 stopped for 15 s from 14:02:45 until now: node-3 on db3 was stopped; node-1 led.',
+    'Writes through node-3 stopped for 15 s from 14:02:45 until now: node-3 on db3 was stopped; node-1 was the leader.',
   );
   expect(named()).toEqual(['stopped 3', 'killed 2', 'killed 3', 'majorityGone']);
   expect(explain({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(/^Writes stopped for 10 s from 14:02:20/);
@@ -220,7 +220,7 @@ test('the survivor is not blamed while the records of the silent majority are mi
     Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
   }
   const { verdict, sentence, causes } = explain(facts);
-  expect(sentence).toMatch(/^The records of node-2 and node-3 could not be read\. /);
+  expect(sentence).toMatch(/^The flight records of node-2 and node-3 could not be read\. /);
   expect(sentence).not.toContain('starved');
   expect(verdict).toBe('unknown');
   expect(causes.find(({ cause }) => cause === 'cpuStarved')?.explains).toBe(false);
@@ -241,7 +241,7 @@ test('a member that was removed since is not known, so the period is not called 
   facts.nodes.pop();
   expect(explain(facts)).toMatchObject({
     verdict: 'unknown',
-    notKnown: expect.arrayContaining(['Member 3 has since been removed, along with its record.']) as string[],
+    notKnown: expect.arrayContaining(['Member 3 has since been removed, along with its flight record.']) as string[],
   });
 });
 

@@ -103,7 +103,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       ...stillToCome(facts),
       ...missing,
       ...(missing.length > 0 && doubts.length === 0
-        ? ['Causes are ruled out only for the time that is recorded.']
+        ? ['Causes are ruled out only for the recorded part of the period.']
         : []),
       ...doubts,
     ],
@@ -136,9 +136,11 @@ function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: N
   };
 }
 
-const NO_REPAIR = advice('An injected fault did this. The next step applies only if it happens again without one.');
+const NO_REPAIR = advice(
+  'An injected fault caused this. The next step applies only if it happens again without an injected fault.',
+);
 const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
-  fault ? { ...one, remark: 'an injected fault did this', advice: joined([NO_REPAIR, one.advice]) } : one;
+  fault ? { ...one, remark: 'caused by an injected fault', advice: joined([NO_REPAIR, one.advice]) } : one;
 
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {
@@ -162,7 +164,7 @@ function suspectsOf({ nodes: all }: IndexedFacts, found: readonly Named[], effec
 
 function sayUnread(nodes: readonly NodeFacts[]): string {
   if (nodes.length === 0) return '';
-  return `The record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
+  return `The flight record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
 }
 
 function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {

@@ -80,10 +80,13 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         nodes: [],
         ...(isHarmless
           ? {
-              text: `${who} broke off its handshake ${times(count)}`,
+              text: `${who} aborted its handshake ${times(count)}`,
               remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
-              briefs: ['handshakes broken off'],
-              advice: joined([advice('This matters only if a client there reports errors of TLS.'), refusal.advice]),
+              briefs: ['handshakes aborted'],
+              advice: joined([
+                advice('This matters only if a client at that address reports TLS errors.'),
+                refusal.advice,
+              ]),
             }
           : {
               text: `${refused}${what}`,
@@ -93,7 +96,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
                 : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
               advice: joined([
                 isFlood && fix ? adviceToLimit(busiest, episode, fix) : refusal.advice,
-                advice('The list of clients has their errors.', { kind: 'showClients' }),
+                advice('See the client list for the errors.', { kind: 'showClients' }),
               ]),
             }),
         evidence: facts.nodes.flatMap((node) => {

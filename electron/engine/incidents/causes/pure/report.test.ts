@@ -36,37 +36,37 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     ## Effect
 
-    - Clients felt it for: 10 s
+    - Clients affected for: 10 s
     - Failed requests: 20 (of 180 that reached a node)
-    - Writes a second: 20 (before: 30)
+    - Writes per second: 20 (before: 30)
     - Worst commit latency, p99: 4 ms (usually 4 ms)
 
     ## Timeline
 
-    - 2026-03-01 14:02:18 UTC Before: node-1 led, and 3 of 3 nodes were recorded as working.
+    - 2026-03-01 14:02:18 UTC Before: node-1 was the leader, and 3 of 3 nodes were recorded as working.
     - 2026-03-01 14:02:20 UTC An operator injected the fault "a test".
     - 2026-03-01 14:02:20 UTC The links of node-3 carried no messages.
     - 2026-03-01 14:02:20 UTC Writes through node-3 stopped.
     - 2026-03-01 14:02:30 UTC The fault ended after 10 s.
     - 2026-03-01 14:02:30 UTC The effect on clients ended.
-    - 2026-03-01 14:02:31 UTC Every node worked and had caught up.
+    - 2026-03-01 14:02:31 UTC Every node was working and had caught up.
 
     ## Cause
 
     - Fault injected: an operator injected the fault "a test" for 10 s from 14:02:20
-      - The fault has the id f-00000001.
+      - The fault ID is f-00000001.
 
     ## What the fault did
 
     - Link cut or one-way: the links of node-3 carried no messages for 10 s from 14:02:20
-      - node-3 heard nothing from node-1 for 10 s while both were running.
-      - node-3 heard nothing from node-2 for 10 s while both were running.
-      - node-1 heard nothing from node-3 for 10 s while both were running.
-      - node-2 heard nothing from node-3 for 10 s while both were running.
+      - node-3 received nothing from node-1 for 10 s while both were running.
+      - node-3 received nothing from node-2 for 10 s while both were running.
+      - node-1 received nothing from node-3 for 10 s while both were running.
+      - node-2 received nothing from node-3 for 10 s while both were running.
 
     ## What to do
 
-    - The fault has ended. Nothing is left to do if the cluster is healthy."
+    - The fault has ended. No action is needed if the cluster is healthy."
   `);
 });
 
@@ -133,7 +133,7 @@ it('says first that an earlier fault, and not the host, made a disk slow', () =>
   for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
   end(2, 'killed');
   expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(
-    /^An injected fault did this/,
+    /^An injected fault caused this/,
   );
 });
 
@@ -212,12 +212,14 @@ function deleteKeys(keys: number, revision: number): void {
 
 it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);
-  const text = '3,000 keys below config/ were deleted in revision 812 by api at 10.0.0.7.';
+  const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
   expect(reportIn(explain(facts))).toMatchObject({
     title: '3,000 keys were deleted',
     timeline: [{ atUnixMs: at(22), text }],
   });
-  expect(explain(facts).sentence).toMatch(/^3,000 keys were deleted at [\d:]+, .* can undo that\.$/);
+  expect(explain(facts).sentence).toMatch(
+    /^3,000 keys were deleted at [\d:]+, .* can undo the deletion from the list of changes\.$/,
+  );
   facts.fromUnixMs = at(23);
   expect(reportIn(explain(facts)).timeline).toEqual([]);
 });

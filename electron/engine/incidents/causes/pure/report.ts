@@ -93,13 +93,13 @@ function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'a
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
   const figures = [
     {
-      label: period.again ? 'Longest stop' : period.text ? 'Clients felt it for' : 'Lasted',
+      label: period.again ? 'Longest outage' : period.text ? 'Clients affected for' : 'Duration',
       value: `${facts.isCut(period) ? 'over ' : ''}${lasted(period)}`,
       note: facts.goesOn(period) ? 'so far' : (period.again ?? ''),
     },
     ...failuresOf(samples, samplesWithin(facts, period)),
     {
-      label: 'Writes a second',
+      label: 'Writes per second',
       value: meanwhile === null ? 'none recorded' : count(meanwhile),
       note: before === null ? '' : `before: ${count(before)}`,
     },
@@ -137,7 +137,8 @@ function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
 }
 
 function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Report['figures'] {
-  if (within.length === 0) return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this time' }];
+  if (within.length === 0)
+    return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
   const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
   const failed = total(calls, failuresIn);

@@ -16,7 +16,7 @@ export function considered(facts: IndexedFacts, found: readonly Named[], period:
   );
   const ruledOut: Explanation['ruledOut'] = [];
   if (hasLostLines || isPartlyUnrecorded(facts, period))
-    return { ruledOut, doubts: ['Causes are ruled out only if every node has a record of the time.'] };
+    return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
   const hasCoarseSamples = facts.samples.some((sample) => isCoarse(sample) && overlap(sample, period));
   const open: { title: string; sign: string | null }[] = [];
   for (const [cause, rule] of Object.entries(causes)) {

@@ -65,7 +65,7 @@ test('a blip is not blamed on a fault that came later, or counted with one that 
   expect(explain(facts).causes).toMatchObject([{ cause: 'faultInjected', explains: false }]);
   Object.assign(node(1).samples[38] ?? {}, { commitP99Ms: 2000 });
   facts.faults.push({ faultId: 'f-00000002', title: 'timely', fromUnixMs: at(37), toUnixMs: at(38) });
-  expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 led\.$/);
+  expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 was the leader\.$/);
 });
 
 test('a fault ends when its nodes say so, and counts once however many hold it', () => {
@@ -98,8 +98,8 @@ test('nothing is ruled out that a missing record, an unexplained end or an earli
 });
 
 test.for([
-  [20, 20, 'The period is empty: it begins and ends at 14:02:20.'],
-  [120, 180, 'The period from 14:04:00 to 14:05:00 has not begun yet.'],
+  [20, 20, 'The period is empty: it starts and ends at 14:02:20.'],
+  [120, 180, 'The period from 14:04:00 to 14:05:00 has not started yet.'],
   [-120, -60, 'The period from 14:00:00 to 14:01:00 ended before the cluster was created.'],
 ] as const)('a period from second %i to %i can hold nothing, and says so', ([from, to, words]) => {
   Object.assign(facts, { fromUnixMs: at(from), toUnixMs: at(to), createdAtUnixMs: at(0) });
@@ -128,7 +128,7 @@ test('if the others cannot be read, it is known only that the node without a quo
   freezeTwo();
   for (const slot of [1, 2]) Object.assign(node(slot), { samples: [], problem: 'It does not answer.' });
   expect(sentence()).toMatch(
-    /^The records of node-1 and node-2 could not be read. Writes through node-3 stopped for 40 s from 14:02:20 until now, and the cause is not known; .* heard node-1/,
+    /^The flight records of node-1 and node-2 could not be read. Writes through node-3 stopped for 40 s from 14:02:20 until now, and the cause is not known; .* heard from node-1/,
   );
 });
 
@@ -144,5 +144,5 @@ test('the leader did not wait for nodes that were down one after the other', () 
   end(2, 'stopped', { agoMs: 4000 });
   end(3, 'stopped', { agoMs: 4000 });
   Object.assign(node(3).events[0] ?? {}, { atUnixMs: at(24) });
-  expect(sentence()).toMatch(/node-2 on db2 was stopped.*node-1 led/);
+  expect(sentence()).toMatch(/node-2 on db2 was stopped.*node-1 was the leader/);
 });

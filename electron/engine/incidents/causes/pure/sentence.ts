@@ -52,7 +52,7 @@ function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: bool
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
   const [deletion] = deletionsIn(facts);
   if (seen === '' && deletion)
-    return `${deletedKeys(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes worked well. The list of changes can undo that.`;
+    return `${deletedKeys(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy. You can undo the deletion from the list of changes.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
   return `${isUnrecorded ? 'It is unknown whether writes were affected' : 'No node recorded slow or failed writes'}, but ${seen}.`;
 }

@@ -102,7 +102,7 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
           line(
             'recovery',
             whole.toUnixMs - effect.toUnixMs <= NEAR_MS ? whole.toUnixMs : effect.toUnixMs,
-            effect.again ? 'this stop ended' : 'the effect on clients ended',
+            effect.again ? 'this outage ended' : 'the effect on clients ended',
           ),
         ]
       : [];
@@ -112,7 +112,7 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
       line(
         'event',
         Math.min(whole.toUnixMs, facts.nowUnixMs),
-        served.length > 0 ? 'the cause was still there' : 'it had not ended yet',
+        served.length > 0 ? 'the cause was still present' : 'the problem had not ended yet',
       ),
     ];
   const last = endingAt(whole.toUnixMs, NEAR_MS);
@@ -129,7 +129,11 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
   if (caughtUp.includes(undefined)) return served;
   return [
     ...served,
-    line('recovery', highest(caughtUp, (one) => one?.toUnixMs ?? null) ?? 0, 'every node worked and had caught up'),
+    line(
+      'recovery',
+      highest(caughtUp, (one) => one?.toUnixMs ?? null) ?? 0,
+      'every node was working and had caught up',
+    ),
   ];
 }
 
@@ -152,12 +156,12 @@ function leaderChanges(facts: IndexedFacts, whole: Period): Line[] {
     const [leader, ballot] = [leaderIn(facts, sample), sample.leaderBallot ?? 0];
     if (leader === undefined || ballot < (last?.ballot ?? 0)) continue;
     if (last && last.leader !== leader)
-      changes.push(line('event', sample.toUnixMs, `${leader.name} took the lead from ${last.leader.name}`));
+      changes.push(line('event', sample.toUnixMs, `${leader.name} took over leadership from ${last.leader.name}`));
     last = { leader, ballot };
   }
   const [first] = changes;
   return first && changes.length > 2
-    ? [{ ...first, text: `${first.text} The leader changed ${changes.length} times in all.` }]
+    ? [{ ...first, text: `${first.text} The leader changed ${changes.length} times in total.` }]
     : changes;
 }
 
@@ -168,7 +172,7 @@ function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
   const count = new Set(working.map(({ node }) => node)).size;
   const nodes =
     facts.nodes.length === 1 ? '' : `, and ${count} of ${facts.nodes.length} nodes were recorded as working`;
-  return leader ? [line('event', atUnixMs, `before: ${leader.name} led${nodes}`)] : [];
+  return leader ? [line('event', atUnixMs, `before: ${leader.name} was the leader${nodes}`)] : [];
 }
 
 /** What the nodes noticed first, and at worst. */
@@ -180,16 +184,16 @@ function signsIn(facts: IndexedFacts, whole: Period): Line[] {
   const unheard = facts.nodes.flatMap(({ name, reports }) => {
     const silent = reports.find((report) => report.heartbeats === 0 && overlap(report, whole));
     const listener = facts.nodes.find(({ nodeId }) => nodeId === silent?.by);
-    return silent ? line('event', silent.fromUnixMs, `${listener?.name} no longer heard ${name}`) : [];
+    return silent ? line('event', silent.fromUnixMs, `${listener?.name} lost contact with ${name}`) : [];
   });
   return [
-    failing && line('effect', failing.toUnixMs, `the first write failed, at ${failing.node.name}`),
-    cutOff ? line('event', cutOff.toUnixMs, `${cutOff.node.name} reached no quorum`) : unheard[0],
+    failing && line('effect', failing.toUnixMs, `the first write failed on ${failing.node.name}`),
+    cutOff ? line('event', cutOff.toUnixMs, `${cutOff.node.name} had no quorum`) : unheard[0],
     slowest &&
       line(
         'event',
         slowest.toUnixMs,
-        `commits were slowest at ${slowest.node.name}, with ${duration(commitMs(slowest))}`,
+        `commits were slowest on ${slowest.node.name}, at ${duration(commitMs(slowest))}`,
       ),
   ].flatMap((one) => one ?? []);
 }

@@ -11,22 +11,22 @@ const SETUP_MS = 10 * 60_000;
 /** The whole answer for a period that can hold nothing. null: it is a real one. */
 export function whyEmpty(facts: IndexedFacts): string | null {
   const { fromUnixMs, toUnixMs, nowUnixMs, createdAtUnixMs = 0 } = facts;
-  if (fromUnixMs > nowUnixMs) return `The period ${facts.between(facts)} has not begun yet.`;
-  if (fromUnixMs === toUnixMs) return `The period is empty: it begins and ends ${facts.at(fromUnixMs)}.`;
+  if (fromUnixMs > nowUnixMs) return `The period ${facts.between(facts)} has not started yet.`;
+  if (fromUnixMs === toUnixMs) return `The period is empty: it starts and ends ${facts.at(fromUnixMs)}.`;
   return toUnixMs < createdAtUnixMs ? `The period ${facts.between(facts)} ended before the cluster was created.` : null;
 }
 
 /** One sentence for each record that is missing, wholly or in part. */
 export function missingRecords(facts: IndexedFacts): string[] {
   const ofMembers = facts.nodes.flatMap((node) => {
-    if (node.problem !== null) return `The record of ${node.name} could not be read. ${node.problem}`;
+    if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
     const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => lengthOf(b) - lengthOf(a));
     const more = shorter.length > 0 ? `, and ${shorter.length} shorter ${shorter.length === 1 ? 'gap' : 'gaps'}` : '';
-    return longest ? `${node.name} has no record ${facts.between(longest)}${more}.` : [];
+    return longest ? `${node.name} has no flight record ${facts.between(longest)}${more}.` : [];
   });
   return [
     ...ofMembers,
-    ...departed(facts).map((slot) => `Member ${slot} has since been removed, along with its record.`),
+    ...departed(facts).map((slot) => `Member ${slot} has since been removed, along with its flight record.`),
   ];
 }
 

@@ -75,7 +75,7 @@ export function joinSeries(known: KeptSymptom, found: KeptSymptom): KeptSymptom 
     past:
       crashes.length === 1
         ? { title: known.title, text }
-        : { title: `${known.title} ${count}`, text: `The last time, ${text}` },
+        : { title: `${known.title} ${count}`, text: `Most recently, ${text}` },
     crashes,
     ...(found.isApproximate && crashes.length !== known.crashes?.length && { isApproximate: true }),
     beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),

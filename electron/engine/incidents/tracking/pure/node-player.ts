@@ -44,7 +44,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
       return { ...without, absence: end ?? null };
     }
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + STEP_MS < atUnixMs)
-      return { ...without, absence: { way: 'paused', text: 'stood still' } };
+      return { ...without, absence: { way: 'paused', text: 'was frozen' } };
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return {
       node,

@@ -107,7 +107,7 @@ describe('recordings', () => {
       'orders tolerates no further failure 41-60',
     ]);
     expect(third({ longestSyncMs: 9000 })).toEqual([
-      'node-3 of orders has a disk that hangs 36-60',
+      'node-3 of orders has a hanging disk 36-60',
       'orders tolerates no further failure 41-60',
     ]);
   });

@@ -45,7 +45,7 @@ function titles(...given: Parameters<typeof look>): string[] {
 
 it.each([
   ['late samples do not add up', { 1: lost, 2: lost, 3: lost }, []],
-  ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not answer again and again']],
+  ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not respond repeatedly']],
 ])('%s', (_title, change, wanted) => {
   const log = new SymptomLog([]);
   for (let second = 0; second < 80; second++)
@@ -63,14 +63,14 @@ it.each<[Change, string[]]>([
     { sample: false, service: { state: 'restarting', exitReason: 'diskReadOnly' } },
     ['warn node-3 of orders is down', NO_MARGIN],
   ],
-  [lost, ['warn node-3 of orders does not answer', NO_MARGIN]],
-  [{ isDiskHanging: true }, ['warn node-3 of orders has a disk that hangs', NO_MARGIN]],
+  [lost, ['warn node-3 of orders does not respond', NO_MARGIN]],
+  [{ isDiskHanging: true }, ['warn node-3 of orders has a hanging disk', NO_MARGIN]],
   [alarmed, ['bad node-3 of orders raises an alarm']],
 ])('a node with %j: %j', (change, wanted) => expect(titles({ 3: change })).toEqual(wanted));
 
 it('reports a cluster that is out of sight, unless the console is slow or creates it', () => {
   const change = { 1: lost, 2: lost, 3: lost };
-  expect(titles(change)[0]).toBe('warn orders does not answer');
+  expect(titles(change)[0]).toBe('warn orders does not respond');
   expect(titles(change, { isConsoleSlow: true })).toEqual([]);
   expect(titles(change, { cluster: { ...observedExample({ voters: 3 }).cluster, lifecycle: 'provisioning' } })).toEqual(
     [],

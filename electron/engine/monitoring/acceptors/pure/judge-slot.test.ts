@@ -59,7 +59,7 @@ test('a quorum under one ballot has chosen, whether anybody knows it or not', ()
     state: 'chosen',
     quorum: [1, 2],
     ballot: first,
-    reason: 'node-1 and node-2 hold it under ballot 1.1; 2 of 3 make a quorum.',
+    reason: 'node-1 and node-2 hold it under ballot 1.1; 2 of 3 form a quorum.',
   });
 });
 
@@ -90,7 +90,7 @@ test('who reports it as decided is believed, and what hides the quorum is named'
     state: 'chosen',
     quorum: [],
     ballot: null,
-    reason: 'node-1 reports it as decided. Its quorum cannot be identified: not all members answer.',
+    reason: 'node-1 reports it as decided. Its quorum cannot be identified: not all members respond.',
   });
   const trimmed = { decidedUpTo: 100, firstSlot: 50 };
   const gone = judge(member(1, 'nothing', trimmed), member(2, 'nothing', trimmed), member(3, 'nothing', trimmed));

@@ -29,7 +29,7 @@ export function judgeSlot(slot: number, copies: readonly SlotCopy[]): Judgement 
   const knowing = copies.filter(({ acceptor }) => (acceptor.frontiers?.decidedUpTo ?? 0) >= slot);
   const shown = quorumShown(voters, size);
   if (shown !== null) {
-    const reason = `${holding(shown.holders)} it under ballot ${formatBallot(shown.ballot)}; ${size} of ${configuration?.voters.length} make a quorum.`;
+    const reason = `${holding(shown.holders)} it under ballot ${formatBallot(shown.ballot)}; ${size} of ${configuration?.voters.length} form a quorum.`;
     const quorum = shown.holders.map(({ acceptor }) => acceptor.memberSlot);
     return { state: 'chosen', quorum, ballot: shown.ballot, reason };
   }
@@ -44,7 +44,7 @@ export function judgeSlot(slot: number, copies: readonly SlotCopy[]): Judgement 
     return {
       state: 'open',
       ...without,
-      reason: 'None of the nodes that answer knows which members could vote on this slot.',
+      reason: 'None of the responding nodes knows which members could vote on this slot.',
     };
   return { ...without, ...undecided({ voters, configuration, size }) };
 }
@@ -68,7 +68,7 @@ function undecided(among: {
     };
   if (holders.length + silent.length + strangers >= size) {
     const seen =
-      holders.length === 0 ? 'None of the nodes that answer has a value in this slot' : `${holding(holders)} it`;
+      holders.length === 0 ? 'None of the responding nodes has a value in this slot' : `${holding(holders)} it`;
     const others = silent.length > 0 ? names(silent) : 'members that this console does not know';
     return {
       state: 'open',
@@ -78,7 +78,7 @@ function undecided(among: {
   if (highest === null) return { state: 'empty', reason: 'No node has accepted a value in this slot.' };
   return {
     state: 'notChosen',
-    reason: `Only ${holding(holders)} it so far; ${size} of ${configuration.voters.length} make a quorum.`,
+    reason: `Only ${holding(holders)} it so far; ${size} of ${configuration.voters.length} form a quorum.`,
   };
 }
 
@@ -121,7 +121,7 @@ function whyNoQuorum(configuration: Configuration | null, copies: readonly SlotC
     return 'Its quorum is unknown: the members have changed since, and no node knows who they were then.';
   const has = (state: SlotCell['state']) => copies.some(({ cell }) => cell.state === state);
   if (has('trimmed')) return 'Its quorum is no longer known: a snapshot has replaced this part of the log.';
-  if (has('unknown')) return 'Its quorum cannot be identified: not all members answer.';
+  if (has('unknown')) return 'Its quorum cannot be identified: not all members respond.';
   if (has('faulty')) return 'Its quorum cannot be identified: a copy is damaged.';
   return 'Its quorum cannot be identified: the copies were written under different ballots.';
 }

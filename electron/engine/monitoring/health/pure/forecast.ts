@@ -23,10 +23,9 @@ const Z = 1.96;
 export function forecastFull(points: readonly UsePoint[]): Forecast {
   const known = points.flatMap(({ atUnixMs, value }) => (value === null ? [] : [{ atUnixMs, value }]));
   const [first, last] = [known[0], known.at(-1)];
-  if (!first || !last || known.length < FEWEST_POINTS)
-    return none('it was not observed for long enough by this console');
+  if (!first || !last || known.length < FEWEST_POINTS) return none('this console has not monitored it for long enough');
   const observedMs = last.atUnixMs - first.atUnixMs;
-  if (observedMs < SHORTEST_MS) return none('it was not observed for long enough by this console');
+  if (observedMs < SHORTEST_MS) return none('this console has not monitored it for long enough');
   if (last.value >= 1) return none('it is full');
   const thinned = thin(known);
   const slope = slopeOf(thinned);
@@ -38,7 +37,7 @@ export function forecastFull(points: readonly UsePoint[]): Forecast {
   if (slowest <= 0) return none('it is not filling up steadily');
   const fullAfter = (perMs: number) => (1 - last.value) / perMs;
   if (fullAfter(slope.median) > HORIZON * observedMs)
-    return none('it is filling up too slowly: a forecast reaches at most ten times as far as the observed period');
+    return none('it is filling up too slowly: a forecast covers at most ten times the observed period');
   return {
     kind: 'fills',
     fullAtUnixMs: last.atUnixMs + fullAfter(slope.median),

@@ -47,7 +47,7 @@ describe('when a disk will be full', () => {
     [
       'of which little is known',
       (at: number) => (at < 10 ? 0.5 + at * 0.01 : null),
-      /^it was not observed for long enough by this console$/,
+      /^this console has not monitored it for long enough$/,
     ],
   ])('is not foretold of one %s', (_, value, why) => {
     expect(forecastFull(points(600, value))).toEqual({ kind: 'none', why: expect.stringMatching(why) as string });
@@ -64,7 +64,7 @@ describe('syncs of a node beside its device', () => {
   const disk = { flushLatencyMs: null, writeLatencyMs: null, queueDepth: 1, busyRatio: 0.1 };
 
   it.each([
-    [null, disk, 'unknown', 'the node made no sync'],
+    [null, disk, 'unknown', 'the node did not sync'],
     [5, { ...disk, flushLatencyMs: 2 }, 'ok', 'the device takes 2 ms'],
     [
       80,
@@ -72,7 +72,7 @@ describe('syncs of a node beside its device', () => {
       'warn',
       'the device itself takes 60 ms on average, with 9 requests',
     ],
-    [80, { ...disk, writeLatencyMs: 0.5 }, 'warn', 'the time is lost in the file system'],
+    [80, { ...disk, writeLatencyMs: 0.5 }, 'warn', 'the time is spent in the file system'],
     [80, disk, 'warn', 'the latency of the device is unknown'],
     [5, null, 'unknown', 'is unknown'],
   ])('%s ms', (nodeP99Ms, figures, level, text) => {
@@ -238,6 +238,6 @@ describe('a host', () => {
       ...withDisk({ freeBytes: 12 }),
       hardware: { ...hardware, raids: { ...none, found: [raid] } },
     });
-    expect(judgeHost(both)).toMatchObject({ level: 'bad', headline: 'Array md0: 1 of 2 disks work.' });
+    expect(judgeHost(both)).toMatchObject({ level: 'bad', headline: 'Array md0: 1 of 2 disks are working.' });
   });
 });

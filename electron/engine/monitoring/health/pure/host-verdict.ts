@@ -145,7 +145,7 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
       level: 'warn',
       subject: 'memory',
       figure: 'memory',
-      text: `${formatPercent(1 - used)} of it is available.`,
+      text: `${formatPercent(1 - used)} is available.`,
       nextStep: SEE_BUSIEST,
     });
   return found;
@@ -172,7 +172,7 @@ function clockReasons({ clock }: HostFindings): HealthReason[] {
   const { offsetMs, doubtMs } = clock;
   if (offsetMs === null || Math.abs(offsetMs) - (doubtMs ?? 0) < CLOCK_WARN_MS) return [];
   const known = doubtMs === null ? '' : ` ± ${Math.round(doubtMs)}`;
-  const text = `It is ${Math.round(offsetMs)}${known} ms from the console's.`;
+  const text = `It differs by ${Math.round(offsetMs)}${known} ms from the console's clock.`;
   return [
     {
       level: 'warn',
@@ -186,7 +186,14 @@ function clockReasons({ clock }: HostFindings): HealthReason[] {
 
 function syncReason(node: string, { level, text }: SyncVerdict): HealthReason[] {
   return level === 'warn'
-    ? [{ level, subject: `syncs of ${node}`, text: `${text}.`, nextStep: 'Check its disk and what else uses it.' }]
+    ? [
+        {
+          level,
+          subject: `syncs of ${node}`,
+          text: `${text}.`,
+          nextStep: "Check the node's disk and any other programs that use it.",
+        },
+      ]
     : [];
 }
 

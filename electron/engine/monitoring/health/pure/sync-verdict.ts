@@ -20,7 +20,7 @@ export interface SyncVerdict {
 export const notHeard: SyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
 
 export function judgeSync({ nodeP99Ms, nodeP50Ms, disk }: SyncFigures): SyncVerdict {
-  if (nodeP99Ms === null) return { level: 'unknown', text: 'the node made no sync in this second' };
+  if (nodeP99Ms === null) return { level: 'unknown', text: 'the node did not sync during this second' };
   const isSlow = (nodeP50Ms ?? 0) >= SLOW_SYNC_MS;
   const device = Math.max(disk?.flushLatencyMs ?? -1, disk?.writeLatencyMs ?? -1);
   if (disk === null || device < 0)
@@ -39,6 +39,6 @@ export function judgeSync({ nodeP99Ms, nodeP50Ms, disk }: SyncFigures): SyncVerd
   }
   return {
     level: 'warn',
-    text: `${formatDuration(nodeP99Ms)} per sync, though the device takes ${formatDuration(device)} on average: single requests are slow, or the time is lost in the file system or waiting for a CPU`,
+    text: `${formatDuration(nodeP99Ms)} per sync, though the device takes ${formatDuration(device)} on average: individual requests are slow, or the time is spent in the file system or waiting for a CPU`,
   };
 }

@@ -68,9 +68,9 @@ describe('history from Prometheus', () => {
 
 describe('a server', () => {
   it.each([
-    ['<html>not found</html>', 404, /cannot be asked/],
-    ['{"status":"success","data":{}}', 200, /its answer is not in the format of Prometheus/],
-    ['{"status":"error","errorType":"bad_data","error":"parse error"}', 400, /it says: parse error/],
+    ['<html>not found</html>', 404, /cannot be queried/],
+    ['{"status":"success","data":{}}', 200, /its response is not in the Prometheus format/],
+    ['{"status":"error","errorType":"bad_data","error":"parse error"}', 400, /it returned the error: parse error/],
   ])('that answers %s is told as a failure', async (body, status, message) => {
     const url = await answering(body, status);
     await expect(new PrometheusServer(url).version()).rejects.toMatchObject({

@@ -69,7 +69,7 @@ export class PrometheusServer {
       });
       const answer: unknown = JSON.parse(await textOf(response));
       const refused = errorSchema.safeParse(answer);
-      if (refused.success) throw new Error(`it says: ${refused.data.error}`);
+      if (refused.success) throw new Error(`it returned the error: ${refused.data.error}`);
       return schema.parse(answer);
     } catch (error) {
       throw this.#failure(path, error);
@@ -80,7 +80,7 @@ export class PrometheusServer {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const why =
       error instanceof z.ZodError
-        ? 'its answer is not in the format of Prometheus'
+        ? 'its response is not in the Prometheus format'
         : cause instanceof Error
           ? cause.message
           : String(cause);
@@ -89,8 +89,8 @@ export class PrometheusServer {
         kind: 'prometheusFailed',
         host: new URL(this.#url).host,
         command: `GET ${path}`,
-        message: `The Prometheus server at ${this.#url} cannot be asked: ${why}.`,
-        nextStep: 'Check that the server answers at that address, or set another address.',
+        message: `The Prometheus server at ${this.#url} cannot be queried: ${why}.`,
+        nextStep: 'Check that the server responds at that address, or set another address.',
         remedies: [{ kind: 'setPrometheus' }],
       },
       { cause: error },
@@ -104,7 +104,7 @@ async function textOf(response: Response): Promise<string> {
   for await (const part of response.body ?? []) {
     parts.push(part);
     bytes += part.length;
-    if (bytes > MOST_BYTES) throw new Error(`its answer is larger than ${MOST_BYTES} bytes`);
+    if (bytes > MOST_BYTES) throw new Error(`its response is larger than ${MOST_BYTES} bytes`);
   }
   return Buffer.concat(parts).toString('utf8');
 }

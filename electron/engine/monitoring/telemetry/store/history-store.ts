@@ -74,8 +74,8 @@ export class HistoryStore {
     this.#worker.on('message', (message: FromThread) => this.#hear(message));
     this.#worker.on('error', (error) => this.#give(error.message));
     this.#worker.on('exit', () => {
-      this.#give('its thread has ended');
-      this.#refuseAll('its thread has ended');
+      this.#give('its thread has exited');
+      this.#refuseAll('its thread has exited');
       this.#ended.resolve();
     });
   }

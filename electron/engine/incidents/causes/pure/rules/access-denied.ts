@@ -7,6 +7,9 @@ const ending = { cause: 'accessDenied', mend: readLog };
 export const accessDenied: Cause = {
   title: 'No permission for the data',
   brief: (nodes) => `${nodes} cannot access its data`,
-  find: (facts) => [...endings(facts, ending), ...alarmed(facts, { ...ending, says: () => 'was kept from its data' })],
-  against: (facts) => ifExitsAreKnown(facts, 'No node reported that it may not use its data.'),
+  find: (facts) => [
+    ...endings(facts, ending),
+    ...alarmed(facts, { ...ending, says: () => 'was denied access to its data' }),
+  ],
+  against: (facts) => ifExitsAreKnown(facts, 'No node reported being denied access to its data.'),
 };

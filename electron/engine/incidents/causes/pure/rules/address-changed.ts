@@ -13,11 +13,11 @@ export const addressChanged: Cause = {
       cause: 'addressChanged',
       says: () => 'lost its address',
       mend: ({ hostName }) =>
-        advice(`Give ${hostName} a fixed address. If the new one is to stay, enter it for the host.`, {
+        advice(`Assign a static address to ${hostName}. To keep the new address, update the host in the fleet.`, {
           kind: 'checkHosts',
           hosts: [hostName],
         }),
     }),
   ],
-  against: (facts) => ifLinksAreKnown(facts, 'No node saw its host lose its address.'),
+  against: (facts) => ifLinksAreKnown(facts, 'No node reported that its host lost its address.'),
 };

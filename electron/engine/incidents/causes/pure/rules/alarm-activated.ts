@@ -15,10 +15,12 @@ export const alarmActivated: Cause = {
     ).map((episode) => ({
       ...periodOf(episode),
       nodes: [],
-      text: 'an alarm that a client had activated was in force',
+      text: 'an alarm activated by a client was in effect',
       harm: { text: 'Puts were refused', weight: weights.allClients },
-      evidence: episode.parts.map((alarm) => inJournal(alarm, alarm.node, `${alarm.node.name} refused puts for it.`)),
-      advice: advice('Find out who set it and why. It ends with etcdctl alarm disarm.', {
+      evidence: episode.parts.map((alarm) =>
+        inJournal(alarm, alarm.node, `${alarm.node.name} refused puts because of the alarm.`),
+      ),
+      advice: advice('Find out who set the alarm and why. Clear it with etcdctl alarm disarm.', {
         kind: 'readRunbook',
         runbook: 'quota-reached',
       }),

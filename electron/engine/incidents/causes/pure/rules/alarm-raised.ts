@@ -12,7 +12,8 @@ export const alarmRaised: Cause = {
     alarmed(facts, {
       cause: 'alarmRaised',
       says: () => 'had an alarm',
-      mend: (node) => advice(`Do what the alarm says. The log of ${node.name} has the details.`, showLog(node)),
+      mend: (node) =>
+        advice(`Follow the instructions in the alarm. See the log of ${node.name} for details.`, showLog(node)),
     }),
-  against: (facts) => (isCurrent(facts) ? 'No node reported an alarm of another kind.' : null),
+  against: (facts) => (isCurrent(facts) ? 'No node reported any other alarm.' : null),
 };

@@ -16,9 +16,9 @@ export const catchUp: Cause = {
       return episodesOf([...fetched, ...gaining(facts, node)]).map((episode) => ({
         ...periodOf(episode),
         nodes: [node],
-        text: `${node.name} caught up with the others`,
+        text: `${node.name} caught up with the other nodes`,
         evidence: [
-          inChart(episode, nodeSeries(facts.nodes, 'appliedUpTo'), `${node.name} was behind the others.`),
+          inChart(episode, nodeSeries(facts.nodes, 'appliedUpTo'), `${node.name} was behind the other nodes.`),
           ...during(fetched, episode).map((event) => inJournal(event, node, `${node.name} ${event.text}.`)),
         ],
         advice: advice(`Wait until ${node.name} is in sync before you stop another node.`, { kind: 'showStatus' }),

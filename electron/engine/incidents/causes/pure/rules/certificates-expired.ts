@@ -21,14 +21,14 @@ export const certificatesExpired: Cause = {
     ...turnedAway(facts, {
       handshake: 'expired',
       why: 'the certificate had expired',
-      advice: advice("Give the client a valid certificate, and check the clock of the node's host.", runbook),
+      advice: advice("Issue a valid certificate to the client, and check the clock of the node's host.", runbook),
       symptomOf: ['certificatesExpired'],
     }),
   ],
   sign: (facts) =>
     signInCounts(facts, ['expiredHandshakes'], 'an out-of-date certificate') ??
     signOfFlaw(facts, (flaw) => flaw === 'expired'),
-  against: (facts) => ifCounted(facts, 'No handshake and no probe failed for an expired certificate.'),
+  against: (facts) => ifCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
 };
 
 /** When the node's certificates expire. A node of an earlier release does not say, but the console has copies. */
@@ -69,7 +69,7 @@ function ofCluster(facts: IndexedFacts): Found[] {
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
       advice: advice(
-        'Replace the certificates, and give clients their new ones.',
+        'Replace the certificates, and distribute the new client certificates.',
         wayToRenew(facts.clusterName, facts.keys),
         runbook,
       ),

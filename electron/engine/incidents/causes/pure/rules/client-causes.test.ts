@@ -62,9 +62,7 @@ test('an activated alarm counts for more than a slow commit, also if it was rais
     ({ atUnixMs: at(second), kind, text: '', alarm: { kind: 'activated', isOver } }) as const;
   Object.assign(node(1).samples[22] ?? {}, { commitP99Ms: 123 });
   node(1).events = [event('alarm', 8, false), event('alarm', 35, true)];
-  expect(sentence()).toBe(
-    'Puts were refused for 27 s from 14:02:08: an alarm that a client had activated was in force.',
-  );
+  expect(sentence()).toBe('Puts were refused for 27 s from 14:02:08: an alarm activated by a client was in effect.');
   node(1).events = [event('alarmStands', 50, false)];
   expect(sentence()).toMatch(/^Puts were refused for at least 5 min 45 s from .* until now/);
 });
@@ -80,7 +78,7 @@ test('huge reads at one node that slow the writes at another are a load, with it
   suffer([1], { commitP99Ms: 583 });
   called({ ok: 20 }, { sentBytes: 400 * 2 ** 20 });
   expect(named()).toEqual(['clientsLoad']);
-  expect(sentence()).toContain(`: clients read 40 MiB a second (mostly ${WHO})`);
+  expect(sentence()).toContain(`: clients read 40 MiB per second (mostly ${WHO})`);
 });
 
 test('reads that are costly although their answers are small are a load, but not while a snapshot is written', () => {
@@ -196,7 +194,7 @@ test('expired certificates are the cause although the probes found them later th
 test('the spare connections of a client that is served harm nobody', () => {
   suffer(slots, { abortedHandshakes: 2 });
   called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
-  expect(explain(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes broken off' } });
+  expect(explain(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });
 });
 
 test('the expired certificate of one client names that client', () => {

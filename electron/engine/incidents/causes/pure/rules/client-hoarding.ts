@@ -45,13 +45,13 @@ export const clientHoarding: Cause = {
             ...period,
             nodes: [],
             text: `the client ${excess.client} held ${formatHeld(excess)}`,
-            remark: refused > 0 ? `${what} were refused ${times(refused)} for lack of room` : undefined,
+            remark: refused > 0 ? `${what} were refused ${times(refused)} because of resource limits` : undefined,
             ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
             evidence: [
               inChart(
                 period,
                 nodeSeries(facts.nodes, charts[resource]),
-                `${formatHeld(excess)} took a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
+                `${formatHeld(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
               ),
             ],
             advice: adviceForHolder(excess),
@@ -68,6 +68,8 @@ export const clientHoarding: Cause = {
         during(traffic, facts).length > 0 || own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)
       );
     });
-    return isRecorded ? 'No client held a large part of the room for watches, leases, connections or buffers.' : null;
+    return isRecorded
+      ? 'No client held a large part of the capacity for watches, leases, connections or buffers.'
+      : null;
   },
 };

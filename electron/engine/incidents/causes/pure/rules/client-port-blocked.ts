@@ -23,23 +23,24 @@ const symptomOf = [
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 const openPort = (host: string) =>
-  advice(`Open the client port in the firewall of ${host}, and on the way to it.`, runbook);
+  advice(`Open the client port in the firewall of ${host} and in any firewall on the network path.`, runbook);
 
 const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (host: string) => Advice]>>> = {
-  dropped: ['got no reply, as behind a firewall', openPort],
-  rejected: ['were rejected, as by a firewall', openPort],
+  dropped: ['got no reply, which suggests a firewall', openPort],
+  rejected: ['were rejected, which suggests a firewall', openPort],
   unresolved: [
     'failed, because the host name did not resolve',
-    (host) => advice(`Make the name of ${host} resolve again, in DNS or in /etc/hosts.`, runbook),
+    (host) => advice(`Fix name resolution for ${host} in DNS or in /etc/hosts.`, runbook),
   ],
-  closed: ['were closed at once', () => advice('Find the client that holds too many connections.', runbook)],
+  closed: ['were closed immediately', () => advice('Find the client that holds too many connections.', runbook)],
   unanswered: [
-    'were made, but no request arrived',
-    (host) => advice(`Look for a proxy or a filter in front of ${host}, and at its limit of open files.`, runbook),
+    'were established, but no request arrived',
+    (host) =>
+      advice(`Check for a proxy or a filter in front of ${host}, and check the host's open file limit.`, runbook),
   ],
   untrusted: [
-    'met a certificate of another CA or address',
-    (host) => advice(`The plan shows which files on ${host} differ: apply it.`, { kind: 'showPlan' }),
+    'received a certificate from another CA or for another address',
+    (host) => advice(`Check the plan to see which files on ${host} differ, then apply it.`, { kind: 'showPlan' }),
   ],
 };
 
@@ -71,7 +72,7 @@ export const clientPortBlocked: Cause = {
     facts.nodes.every((node) =>
       probesOf(facts, node).some((one) => one.state === 'ok' && one.by !== node && overlap(one, facts)),
     )
-      ? 'Each client port answered the probes of its peers. The paths from other networks are not watched.'
+      ? 'Each client port responded to probes from its peers. The paths from other networks are not monitored.'
       : null,
 };
 
@@ -79,7 +80,7 @@ export const clientPortBlocked: Cause = {
 function withInjectedFault({ faults }: IndexedFacts, found: Found): Found {
   const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - found.fromUnixMs) <= STALE_MS);
   if (fault === undefined) return found;
-  const text = `The fault "${fault.title}" was injected at that time. If clients are still cut off after it, follow the runbook.`;
+  const text = `The fault "${fault.title}" was injected at that time. If clients are still cut off after the fault ends, follow the runbook.`;
   return { ...found, advice: advice(text, runbook) };
 }
 

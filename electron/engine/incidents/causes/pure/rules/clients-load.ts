@@ -90,7 +90,7 @@ export const clientsLoad: Cause = {
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
     isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? atWorst(facts, requests, (rate) => {
-          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} a second`;
+          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} per second`;
           return `Commits did not slow down with a rise in load; a node handled at most ${most}.`;
         })
       : null,
@@ -126,21 +126,21 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   const [worst] = isByBytes ? traffic.largest : traffic.slowest;
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
-  const did = isByBytes ? `read ${formatBytes(sent)} a second` : 'sent costly reads';
+  const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
   const example = worst && {
     ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
-    text: `One request of ${caller} moved ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
+    text: `One request from ${caller} transferred ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
   };
-  const fix = isRead ? 'make it read in pages, or watch instead of reading again' : SEND_LESS;
+  const fix = isRead ? 'make it paginate its reads, or use a watch instead of polling' : SEND_LESS;
   const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
     ...periodOf(period),
     nodes: [],
-    text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes) - sent)} a second`}`,
+    text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes) - sent)} per second`}`,
     ...(isByCount || isByBytes
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
-          remark: caller && `above all ${caller}`,
+          remark: caller && `mainly ${caller}`,
           advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, fix),
         }),
     evidence: [
@@ -148,7 +148,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
       inChart(
         period,
         nodeSeries(facts.nodes, isCurrent(facts) ? 'callsPerSecond' : 'writesPerSecond'),
-        `Usually clients send ${Math.round(usualRequests)} requests a second.`,
+        `Clients usually send ${Math.round(usualRequests)} requests per second.`,
       ),
       inChart(
         period,

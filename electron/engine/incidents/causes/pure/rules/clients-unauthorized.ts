@@ -6,7 +6,7 @@ import { signInCounts } from '../signs.ts';
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 const access = advice(
-  "Give the client the cluster's present certificates and addresses.",
+  "Configure the client with the cluster's current certificates and addresses.",
   { kind: 'showAccess' },
   runbook,
 );
@@ -14,26 +14,26 @@ const access = advice(
 const refusals: readonly Refusal[] = [
   {
     call: 'unauthenticated',
-    why: 'authentication is on, and the requests had no valid user',
-    advice: advice('Give the client a user, or switch authentication off (etcdctl auth disable, as root).', runbook),
+    why: 'authentication is enabled, and the requests had no valid user',
+    advice: advice('Create a user for the client, or disable authentication (etcdctl auth disable, as root).', runbook),
   },
   {
     call: 'denied',
-    why: 'authentication is on, and the user is unknown or lacks the permission',
+    why: 'authentication is enabled, and the user is unknown or lacks the permission',
     advice: advice("Create the client's user, and grant it a role for these keys.", runbook),
   },
   {
     handshake: 'untrusted',
-    why: 'the certificate was of another CA',
+    why: 'the certificate was issued by another CA',
     advice: access,
     symptomOf: ['peerRefused'],
   },
-  { handshake: 'noCertificate', why: 'it showed no certificate', advice: access },
-  { handshake: 'protocol', why: 'it spoke no TLS, or another version', advice: access },
+  { handshake: 'noCertificate', why: 'it presented no certificate', advice: access },
+  { handshake: 'protocol', why: 'it did not use TLS, or used an unsupported version', advice: access },
   {
     handshake: 'aborted',
     isCommon: true,
-    why: "the client broke off the handshake, as one does that does not trust the node's certificate",
+    why: "the client aborted the handshake, which is typical if it does not trust the node's certificate",
     advice: access,
     // A client also gives up on a handshake that takes too long.
     symptomOf: ['certificatesExpired', 'clientPortBlocked', 'largePacketsLost', 'linkLossy', 'cpuStarved', 'paused'],
@@ -58,5 +58,5 @@ export const clientsUnauthorized: Cause = {
       ],
       "a client's credentials",
     ),
-  against: (facts) => ifCounted(facts, 'No client was repeatedly refused for its user or its certificate.'),
+  against: (facts) => ifCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
 };

@@ -18,7 +18,7 @@ export const clockStepped: Cause = {
           ...moment,
           nodes: [node],
           text: `${node.name}'s clock on ${node.hostName} jumped ${ms < 0 ? 'back' : 'ahead'} by ${duration(Math.abs(ms))}`,
-          advice: advice(`Keep the clock of ${node.hostName} right with NTP.`, {
+          advice: advice(`Keep the clock of ${node.hostName} synchronized with NTP.`, {
             kind: 'checkHosts',
             hosts: [node.hostName],
           }),
@@ -32,5 +32,5 @@ export const clockStepped: Cause = {
     // A node cannot see a step between two of its runs.
     facts.nodes.some((node) => wasAway(node, facts))
       ? null
-      : 'No node saw its wall clock jump against its monotonic clock.',
+      : 'No node saw its wall clock jump relative to its monotonic clock.',
 };

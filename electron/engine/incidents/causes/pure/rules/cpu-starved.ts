@@ -64,7 +64,7 @@ export const cpuStarved: Cause = {
     atWorst(
       facts,
       deniedMs,
-      (ms) => `No node lacked CPU for seconds. The longest wait within a sample was ${duration(ms)}.`,
+      (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${duration(ms)}.`,
     ),
 };
 
@@ -83,13 +83,13 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       stalledMs: longestPauseMs(node, episode),
     },
     remark: remarks(
-      `it waited for one ${share(deniedMs)} of the time`,
+      `it waited for a CPU ${share(deniedMs)} of the time`,
       isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
     ),
     advice: advice(
       isStolen
-        ? `Give ${node.hostName} CPUs of its own, or move it to another hypervisor.`
-        : `Limit the other programs on ${node.hostName}, and lift any CPU limit on ${node.name}.`,
+        ? `Assign dedicated CPUs to ${node.hostName}, or move it to another hypervisor.`
+        : `Limit the other programs on ${node.hostName}, and remove any CPU limit on ${node.name}.`,
       { kind: 'checkHosts', hosts: [node.hostName] },
     ),
     evidence: [

@@ -8,19 +8,23 @@ const cause = 'dataLost';
 
 const replace = (node: NodeFacts) =>
   advice(
-    `The end of the log of ${node.name} says what is wrong with its data. If that cannot be repaired, replace the node.`,
+    `Check the end of the log of ${node.name} to see what is wrong with its data. If the data cannot be repaired, replace the node.`,
     showLog(node),
     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
   );
 const protect = (node: NodeFacts) =>
-  advice(`Find the program on ${node.hostName} that changes the data folder, such as a clean-up job.`, showLog(node));
+  advice(
+    `Find the program on ${node.hostName} that changes the data directory, such as a clean-up job.`,
+    showLog(node),
+  );
 
 export const dataLost: Cause = {
   title: 'Data files lost or damaged',
   brief: (nodes) => `data of ${nodes} lost or damaged`,
   find: (facts) => [
     ...endings(facts, { cause, mend: replace }),
-    ...alarmed(facts, { cause, mend: protect, says: () => 'had lost files of its data folder' }),
+    ...alarmed(facts, { cause, mend: protect, says: () => 'had lost files from its data directory' }),
   ],
-  against: (facts) => (isCurrent(facts) ? ifExitsAreKnown(facts, 'No node missed a file or refused its data.') : null),
+  against: (facts) =>
+    isCurrent(facts) ? ifExitsAreKnown(facts, 'No node reported a missing file or refused its data.') : null,
 };

@@ -7,7 +7,7 @@ import { signOnHost } from '../signs.ts';
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
-    `Read the kernel's messages on ${hostName} (dmesg), and repair the file system. If the disk cannot be trusted, replace ${name}.`,
+    `Check the kernel log on ${hostName} (dmesg), and repair the file system. If the disk cannot be trusted, replace ${name}.`,
     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
   );
 
@@ -20,7 +20,7 @@ export const diskFailed: Cause = {
     ...facts.nodes.flatMap(unnoticed),
   ],
   sign: (facts) => signOnHost(facts, ['drive', 'array']),
-  against: (facts) => ifExitsAreKnown(facts, 'No node met an error of its disk or a read-only file system.'),
+  against: (facts) => ifExitsAreKnown(facts, 'No node encountered a disk error or a read-only file system.'),
 };
 
 /** A node that has nothing to write runs on. Only its record has ended. */
@@ -28,7 +28,7 @@ function unnoticed(node: NodeFacts): Found[] {
   const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
   if (!present?.isDiskReadOnly || lastRun !== null) return [];
   const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };
-  const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} takes no writes.`)];
+  const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} does not accept writes.`)];
   const text = `the file system of ${name} on ${hostName} was read-only`;
   return [{ ...period, nodes: [node], text, evidence, advice: mend(node) }];
 }

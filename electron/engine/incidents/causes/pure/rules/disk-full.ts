@@ -9,7 +9,7 @@ import { signAbove, signOnHost } from '../signs.ts';
 import { percent } from '../words.ts';
 
 const mend = ({ hostName }: NodeFacts) =>
-  advice(`Free space on the data disk of ${hostName}, but delete nothing in the data folder.`, {
+  advice(`Free up space on the data disk of ${hostName}, but do not delete anything in the data directory.`, {
     kind: 'readRunbook',
     runbook: 'disk-full',
   });
@@ -27,7 +27,7 @@ export const diskFull: Cause = {
         advice: mend(node),
         evidence: [
           inJournal(episode, node, `${node.name} had no space for its log and stopped voting.`),
-          inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space of the data disk on ${node.hostName}.`),
+          inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space on the data disk on ${node.hostName}.`),
         ],
       })),
     ),

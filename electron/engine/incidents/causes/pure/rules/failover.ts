@@ -14,14 +14,16 @@ export const failover: Cause = {
       .map((act) => ({
         ...periodOf(act),
         nodes: [],
-        text: `${act.who} asked for another leader`,
+        text: `${act.who} requested a leadership transfer`,
         time: facts.at(act.fromUnixMs),
-        advice: advice('A short wait is part of a failover. See whether the cluster has a leader.', {
+        advice: advice('A short pause is normal during a failover. Check that the cluster has a leader.', {
           kind: 'showStatus',
         }),
         evidence: [inAudit(act)],
       })),
   against: (facts) =>
     // Another console or a client can also move the leadership.
-    leadersIn(facts, facts).length > 1 ? null : 'The leader did not change, and this console asked for no failover.',
+    leadersIn(facts, facts).length > 1
+      ? null
+      : 'The leader did not change, and this console did not request a failover.',
 };

@@ -28,8 +28,8 @@ export const faultInjected: Cause = {
 
 const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>
   toUnixMs >= nowUnixMs
-    ? advice('Heal the fault, or wait until it ends by itself.', { kind: 'healFaults' })
-    : advice('The fault has ended. Nothing is left to do if the cluster is healthy.', { kind: 'showStatus' });
+    ? advice('Heal the fault, or wait until it expires.', { kind: 'healFaults' })
+    : advice('The fault has ended. No action is needed if the cluster is healthy.', { kind: 'showStatus' });
 
 /** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */
 function recorded(facts: IndexedFacts) {
@@ -70,7 +70,7 @@ function ofThisConsole(facts: IndexedFacts): Found[] {
       briefs: holders.length === 1 ? [`${brief} on ${namesOf(holders)}`, brief] : [brief],
       text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
       evidence: [
-        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault has the id ${faultId}.`),
+        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
         ...(act ? [inAudit(act)] : []),
       ],
       advice: adviceFor(facts, period),

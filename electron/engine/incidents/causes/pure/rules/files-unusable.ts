@@ -6,7 +6,7 @@ import type { NodeFacts } from '../facts.ts';
 
 const cause = 'filesUnusable';
 const mend = (node: NodeFacts) =>
-  advice(`The log of ${node.name} names the file. The plan shows what differs: apply it.`, showLog(node), {
+  advice(`The log of ${node.name} names the file. Check the plan for differences, then apply it.`, showLog(node), {
     kind: 'showPlan',
   });
 

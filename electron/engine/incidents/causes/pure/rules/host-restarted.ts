@@ -10,12 +10,15 @@ export const hostRestarted: Cause = {
     endings(facts, {
       cause: 'hostRestarted',
       mend: ({ hostName }) =>
-        advice(`If nobody planned it, read the end of the previous boot on ${hostName} (journalctl -b -1 -e).`, {
-          kind: 'checkHosts',
-          hosts: [hostName],
-        }),
+        advice(
+          `If nobody planned the restart, check the end of the previous boot's log on ${hostName} (journalctl -b -1 -e).`,
+          {
+            kind: 'checkHosts',
+            hosts: [hostName],
+          },
+        ),
     }),
   against: (facts) =>
     // After an exit with an error, the record does not say whether the host also restarted.
-    hasFailed(facts) ? null : 'No host changed its boot id.',
+    hasFailed(facts) ? null : 'No host changed its boot ID.',
 };

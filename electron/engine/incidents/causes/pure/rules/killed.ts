@@ -13,10 +13,10 @@ export const killed: Cause = {
       mend: (node, who) =>
         advice(
           who === undefined
-            ? `If nobody meant to, find out who sent the signal on ${node.hostName}.`
+            ? `If the kill was not intended, find out who sent the signal on ${node.hostName}.`
             : `If the kill was not planned, ask ${who} about it.`,
           showLog(node),
         ),
     }),
-  against: () => 'No record ends abruptly without another explanation.',
+  against: () => 'No flight record ends abruptly without another explanation.',
 };

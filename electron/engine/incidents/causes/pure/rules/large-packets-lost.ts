@@ -21,11 +21,11 @@ export const largePacketsLost: Cause = {
           ...periodOf(group),
           nodes,
           text: `${words} lost large packets`,
-          remark: 'small ones passed, as with an MTU that is too large for the path',
+          remark: 'small packets got through, which suggests an MTU that is too large for the path',
           evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, text)),
           advice: checkLinks(
             facts,
-            'Find the size that passes between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU to fit. Let ICMP pass, so that they can learn it.',
+            'Find the largest packet size that gets through between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU accordingly. Allow ICMP, so that path MTU discovery works.',
           ),
           symptomOf: ['cpuStarved'],
         };

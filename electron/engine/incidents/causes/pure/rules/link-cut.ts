@@ -41,12 +41,12 @@ export const linkCut: Cause = {
           strength: { silences: cut.map(silenceOf) },
           text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
           remark: isOneWay ? `nothing arrived ${ways}` : undefined,
-          advice: checkLinks(facts, 'Look for a firewall rule or a route that keeps the hosts from the peer port.'),
+          advice: checkLinks(facts, 'Check for a firewall rule or a route that blocks access to the peer port.'),
           evidence: cut.map((link) =>
             inJournal(
               link,
               link.receiver,
-              `${link.receiver.name} heard nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
+              `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
             ),
           ),
           // A starved node can leave one of its connections unread for a second or two.

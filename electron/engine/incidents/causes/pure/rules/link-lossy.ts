@@ -56,7 +56,7 @@ export const linkLossy: Cause = {
           text: `${words} lost packets`,
           advice: checkLinks(
             facts,
-            'Look for errors and drops at the interfaces (ip -s link) and at the switches between the hosts, and for traffic that fills the link.',
+            'Check for errors and drops on the interfaces (ip -s link) and on the switches between the hosts, and for traffic that saturates the link.',
           ),
           evidence,
           symptomOf: ['cpuStarved', 'packetsCorrupted'],

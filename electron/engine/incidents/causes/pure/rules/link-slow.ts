@@ -39,7 +39,7 @@ export const linkSlow: Cause = {
           text: `${words} took ${duration(roundTripMs)} per round trip`,
           advice: checkLinks(
             facts,
-            'Look for traffic that fills the link, or a changed route. If the delay stays, raise the election timeout.',
+            'Check for traffic that saturates the link, or a changed route. If the delay persists, raise the election timeout.',
           ),
           evidence: group.parts.map((link) =>
             inChart(

@@ -15,7 +15,7 @@ export const majorityGone: Cause = {
       ...period,
       nodes: [],
       text: 'the cluster had no majority',
-      advice: advice('Bring back enough nodes for a majority.', { kind: 'readRunbook', runbook: 'no-quorum' }),
+      advice: advice('Bring back enough nodes to form a majority.', { kind: 'readRunbook', runbook: 'no-quorum' }),
       evidence: [
         inChart(
           period,

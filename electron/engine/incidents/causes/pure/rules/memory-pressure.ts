@@ -51,7 +51,7 @@ export function memoryInUse(facts: IndexedFacts): string | null {
   const group = atWorst(
     facts,
     (one) => one.cgroupMemoryRatio,
-    (ratio) => (ratio === 0 ? 'no control group had a limit' : `the fullest control group ${percent(ratio)}`),
+    (ratio) => (ratio === 0 ? 'no control group had a limit' : `the fullest control group used ${percent(ratio)}`),
   );
   return isBlind || !host || !group
     ? null
@@ -82,7 +82,7 @@ function stallsOf(node: NodeFacts): Found[] {
       advice: advice(
         isGroup
           ? `Raise the memory limit of ${name} on ${hostName} (MemoryHigh and MemoryMax of its unit or slice, or the limit of its container).`
-          : `Give ${hostName} more memory, or limit its other programs.`,
+          : `Add memory to ${hostName}, or limit its other programs.`,
         { kind: 'checkHosts', hosts: [hostName] },
       ),
     };

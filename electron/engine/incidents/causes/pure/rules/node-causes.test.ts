@@ -74,8 +74,8 @@ test.for([
 });
 
 test.for([
-  ['certificate', 'of another CA'],
-  ['identity', 'another node or cluster answers'],
+  ['certificate', 'issued by another CA'],
+  ['identity', 'another node or cluster responds'],
   ['data', 'its data is older'],
 ] as const)('a peer that is refused for its %s is no cut link', ([flaw, why]) => {
   hear(3, nothing);
@@ -144,7 +144,7 @@ test('the program that takes the CPUs or the disk is named', () => {
   saw(2, 'cpu', 1.9);
   saw(3, 'disk', 2 ** 26);
   expect(sentence()).toMatch(
-    /"backup.service" wrote 64 MiB a second\).*; the unit "backup.service" used 190 % of a CPU\)/,
+    /"backup.service" wrote 64 MiB per second\).*; the unit "backup.service" used 190 % of a CPU\)/,
   );
 });
 
@@ -158,7 +158,7 @@ test('a crash loop is one absence, with the error of the system', () => {
   } as const;
   node(2).events.push(...[21, 24, 27].map((second) => ({ atUnixMs: at(second), kind: 'runBegan', text: '', lastRun })));
   end(2, 'failed', lastRun);
-  expect(sentence()).toMatch(/stopped for 10 s .* another process has the port \(EADDRINUSE: 10.0.0.2:2379\);/);
+  expect(sentence()).toMatch(/stopped for 10 s .* another process is using the port \(EADDRINUSE: 10.0.0.2:2379\);/);
 });
 
 test('a name that does not resolve is no cut link', () => {

@@ -8,7 +8,7 @@ import { cannotConnect } from '../refusals.ts';
 const cause = 'outOfDescriptors';
 const mend = (node: NodeFacts) =>
   advice(
-    `Close connections that clients do not need, or raise the limit of open files of ${node.name} and of ${node.hostName} (fs.file-max).`,
+    `Close connections that clients do not need, or raise the open file limit for ${node.name} and for ${node.hostName} (fs.file-max).`,
     showLog(node),
   );
 
@@ -23,5 +23,5 @@ export const outOfDescriptors: Cause = {
       says: (kind) => (kind === 'descriptorsShort' ? 'was short of file descriptors' : 'ran out of file descriptors'),
     }).map((one) => ({ ...one, harm: cannotConnect(false) })),
   ],
-  against: (facts) => ifExitsAreKnown(facts, 'No node ended or raised an alarm for lack of file descriptors.'),
+  against: (facts) => ifExitsAreKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
 };

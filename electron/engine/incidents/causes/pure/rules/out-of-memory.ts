@@ -11,7 +11,7 @@ import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
 const BEFORE_MS = 60_000;
 
 const mend = ({ hostName }: NodeFacts) =>
-  advice(`Give ${hostName} more memory, limit its other programs, or lower the cluster's quota.`, {
+  advice(`Add memory to ${hostName}, limit its other programs, or lower the cluster's quota.`, {
     kind: 'readRunbook',
     runbook: 'quota-reached',
   });

@@ -28,10 +28,13 @@ export const packetsCorrupted: Cause = {
           text: `${words} corrupted packets`,
           remark: 'TLS refused them, so no data was damaged',
           evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
-          advice: checkLinks(facts, 'Suspect a network card, its offloading (ethtool -k), a tunnel or a switch.'),
+          advice: checkLinks(
+            facts,
+            'Check the network interfaces and their offloading (ethtool -k), and any tunnels or switches.',
+          ),
         };
       });
   },
   sign: (facts) => signOfFlaw(facts, (flaw) => flaw === 'corrupted'),
-  against: (facts) => ifLinksAreKnown(facts, 'TLS did not repeatedly find changed bytes between nodes.'),
+  against: (facts) => ifLinksAreKnown(facts, 'TLS did not repeatedly detect corrupted data between nodes.'),
 };

@@ -46,7 +46,10 @@ function pastPauses(node: NodeFacts): Found[] {
         nodes: [node],
         ...(isBusy ? busy(node) : frozen(node)),
         advice: isBusy
-          ? advice(`See what ${node.name} did then, such as a compaction or a large request.`, showLog(node))
+          ? advice(
+              `Check what ${node.name} was doing at that time, such as a compaction or a large request.`,
+              showLog(node),
+            )
           : mend(node),
         evidence: [
           inChart(
@@ -64,7 +67,7 @@ function pastPauses(node: NodeFacts): Found[] {
 function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
   const period = node.standstill;
   if (period === null) return [];
-  const proof = `The process of ${node.name} exists, but it records nothing and answers nobody.`;
+  const proof = `The process of ${node.name} exists, but it records nothing and does not respond.`;
   return [
     {
       ...period,
@@ -89,6 +92,6 @@ const busy = ({ name }: NodeFacts) => ({
 
 const mend = (node: NodeFacts) =>
   advice(
-    `Look for what stops processes on ${node.hostName}: a signal, swapping, or a pause or migration of the machine.`,
+    `Find out what is suspending processes on ${node.hostName}: a signal, swapping, or a pause or migration of the machine.`,
     showLog(node),
   );

@@ -13,7 +13,7 @@ import { namesOf } from '../words.ts';
 import { hadWrongClock } from './certificates-expired.ts';
 
 const putBack = (node: NodeFacts) =>
-  advice(`The plan shows which files of ${node.name} differ: apply it.`, { kind: 'showPlan' });
+  advice(`Check the plan to see which files of ${node.name} differ, then apply it.`, { kind: 'showPlan' });
 
 /** The most telling first. */
 const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) => Advice])[] = [
@@ -21,12 +21,16 @@ const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) =
     'data',
     'its data is older than before or on another disk, or its release cannot read the log',
     ({ name }) =>
-      advice(`Do what the alarm says. A node that has lost data must not vote, so replace ${name}.`, {
+      advice(`Follow the instructions in the alarm. A node that has lost data must not vote, so replace ${name}.`, {
         kind: 'readRunbook',
         runbook: 'disk-or-host-dead',
       }),
   ],
-  ['identity', 'another node or cluster answers at its address, or it has the certificate of one', putBack],
+  [
+    'identity',
+    'another node or cluster responds at its address, or it has the certificate of another node or cluster',
+    putBack,
+  ],
   [
     'expired',
     'its certificate has expired, or a clock is wrong',
@@ -36,7 +40,7 @@ const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) =
         runbook: 'certificates-expired',
       }),
   ],
-  ['certificate', 'its certificate is of another CA', putBack],
+  ['certificate', 'its certificate was issued by another CA', putBack],
 ];
 
 const linkOf = ({ flaw, sender, receiver }: Flaw) =>
@@ -86,9 +90,9 @@ export const peerRefused: Cause = {
         remark:
           refused.has(node) && nodes.length === 1
             ? why
-            : way && `over ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
+            : way && `because of their ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
         evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
-        advice: mend?.(node) ?? advice(`The log of ${node.name} has the reason.`, showLog(node)),
+        advice: mend?.(node) ?? advice(`See the log of ${node.name} for the reason.`, showLog(node)),
         symptomOf: flaws.some(({ flaw }) => flaw === 'expired') && !hadWrongClock(facts) ? ['certificatesExpired'] : [],
         ...(behind.length > 0 && clockBehind(behind)),
       };

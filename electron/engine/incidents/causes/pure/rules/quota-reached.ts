@@ -53,7 +53,7 @@ export const quotaReached: Cause = {
           : { text: `Puts through ${namesOf(full)} were refused`, weight: weights.oneNode },
         evidence: [
           ...told.slice(0, 1),
-          inChart(episode, nodeSeries(full, 'residentBytes'), `Memory of ${namesOf(full)}.`),
+          inChart(episode, nodeSeries(full, 'residentBytes'), `Memory usage of ${namesOf(full)}.`),
         ],
         advice: filled.advice,
       };
@@ -94,7 +94,7 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   );
   const writtenBytes = total(source?.rows ?? [], received) - otherBytes;
   const text = 'the keys and their history';
-  const free = advice('Delete what is not needed and compact the history, or raise the quota.', runbook);
+  const free = advice('Delete unneeded keys and compact the history, or raise the quota.', runbook);
   if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
   const block = advice(`Block ${source.name} if it keeps writing.`, {
     kind: 'limitClient',
@@ -103,7 +103,7 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   });
   return {
     text,
-    remark: `the writes before were ${mostly(source.name, traffic, received)}`,
+    remark: `the preceding writes were ${mostly(source.name, traffic, received)}`,
     advice: source.rows.some(isConsole) ? free : joined([block, free]),
   };
 }

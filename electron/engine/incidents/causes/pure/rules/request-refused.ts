@@ -10,29 +10,29 @@ const refusals: readonly Refusal[] = [
   {
     call: 'tooLarge',
     why: 'the request was too large',
-    advice: advice('Make the client send less in one request.', runbook),
+    advice: advice('Make the client send smaller requests.', runbook),
   },
   {
     call: 'overloaded',
-    why: 'too many requests waited, or the answer was too costly',
+    why: 'too many requests were waiting, or the response was too expensive',
     advice: advice(
-      'Find the client that sends or holds the most; it need not be the client that was refused.',
+      'Find the client that sends the most requests or holds the most resources; it may not be the client that was refused.',
       runbook,
     ),
-    fix: 'make it read in pages, send fewer requests at once, and wait before it retries',
+    fix: 'make it paginate its reads, send fewer concurrent requests, and wait before it retries',
     symptomOf: ['slowDisk', 'majorityGone', 'clientHoarding'],
   },
   {
     call: 'rejected',
     isCommon: true,
-    why: 'the request cannot be met, as for a compacted revision, an expired lease or a bad argument',
-    advice: advice("The client's log has the error. Make it stop repeating the request.", runbook),
-    fix: 'make it stop repeating the request; its log has the error',
+    why: 'the request could not be served, for example because of a compacted revision, an expired lease or a bad argument',
+    advice: advice("See the client's log for the error, and stop the client from repeating the request.", runbook),
+    fix: 'make it stop repeating the request; see its log for the error',
   },
   {
     call: 'internal',
-    why: 'the requests ended with an internal error',
-    advice: advice("The nodes' logs have the error.", runbook),
+    why: 'the requests failed with an internal error',
+    advice: advice('See the node logs for the error.', runbook),
     symptomOf: ['alarmActivated'],
   },
   {

@@ -74,7 +74,7 @@ test('a full disk is not called slow', () => {
 test.for([
   [{ deviceFlushMs: 50, deviceBusyRatio: 0.1 }, 'the device was slow'],
   [{ deviceWriteMs: 1, deviceBusyRatio: 0.9 }, 'the device was slow'],
-  [{ deviceFlushMs: 49, deviceBusyRatio: 0.89 }, 'only the sync, not the device'],
+  [{ deviceFlushMs: 49, deviceBusyRatio: 0.89 }, 'only the sync was slow, not the device'],
   [{}, undefined],
 ] as const)('the device is judged by its own counters, %j', ([device, remark]) => {
   expect(found(seconds(3, { fsyncP50Ms: 200, ...device }))[0]?.remark).toBe(remark);

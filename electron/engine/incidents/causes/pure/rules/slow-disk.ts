@@ -41,7 +41,7 @@ const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
 /** If the process was frozen during a sync, the measured time includes that pause. */
 const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
 
-const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} a sync`);
+const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} per sync`);
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
@@ -74,7 +74,7 @@ export const slowDisk: Cause = {
       facts,
       typicalMs,
       (ms) =>
-        `The median sync of a sample took at most ${duration(ms)}. The longest sync took ${duration(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
+        `The median sync in any sample took at most ${duration(ms)}. The longest sync took ${duration(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
     ),
 };
 
@@ -93,7 +93,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
   const medianMs = median(episode.parts, typicalMs) ?? 0;
   // The median knows only the syncs that ended.
   const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
-  const did = isSteady ? `took ${duration(medianMs)} a sync` : atLongest(longestMs);
+  const did = isSteady ? `took ${duration(medianMs)} per sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
   const usually = duration(usual(node.samples, typicalMs));
   return {
@@ -108,7 +108,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
       inChart(
         episode,
         nodeSeries(facts.nodes, 'fsyncP99Ms'),
-        `Syncs of ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
+        `Syncs on ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
       ),
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
@@ -126,7 +126,7 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: s
   const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
   const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
   return {
-    remark: isDevice ? 'the device was slow' : 'only the sync, not the device',
+    remark: isDevice ? 'the device was slow' : 'only the sync was slow, not the device',
     proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
   };
 }
@@ -149,7 +149,7 @@ function unrecorded(node: NodeFacts): Found[] {
       inChart(
         episode,
         nodeSeries([node], 'fsyncP99Ms'),
-        `${node.name} reported this while it lasted. Its own record of that time is missing.`,
+        `${node.name} reported this at the time. Its flight record for that time is missing.`,
       ),
     ],
   }));

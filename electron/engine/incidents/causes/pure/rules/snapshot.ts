@@ -21,7 +21,7 @@ export const snapshot: Cause = {
         nodes: [],
         text: `${namesOf(episode.parts.map(({ node }) => node))} wrote a snapshot`,
         time: facts.at(episode.fromUnixMs),
-        advice: advice('Snapshots are routine. If they delay commits, compact the history, so that they are smaller.', {
+        advice: advice('Snapshots are routine. If they delay commits, compact the history to make them smaller.', {
           kind: 'readRunbook',
           runbook: 'quota-reached',
         }),

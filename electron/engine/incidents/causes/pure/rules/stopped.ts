@@ -24,5 +24,5 @@ export const stopped: Cause = {
         advice(`If the stop was not planned, read the log of ${name}.`, { kind: 'showLog', node: name }),
     }),
   isFoundAsAnother: hasFailed,
-  against: () => 'No node recorded an orderly stop.',
+  against: () => 'No node recorded a clean shutdown.',
 };

@@ -22,15 +22,15 @@ export const unheard: Cause = {
           .map((episode) => ({
             ...periodOf(episode),
             nodes: [node],
-            text: `no recorded node heard ${node.name} on ${node.hostName}`,
+            text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
             advice:
               node.problem === null || node.isHostReachable
                 ? advice(
-                    `${node.hostName} answers. Read the log of ${node.name}, and check its data disk.`,
+                    `${node.hostName} responds. Read the log of ${node.name}, and check its data disk.`,
                     showLog(node),
                   )
                 : advice(
-                    `See whether ${node.hostName} has power and a network. If it is gone for good, replace ${node.name}.`,
+                    `Check that ${node.hostName} has power and a network connection. If it is permanently lost, replace ${node.name}.`,
                     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
                   ),
             symptomOf: ['faultInjected'],
@@ -38,10 +38,10 @@ export const unheard: Cause = {
               inChart(
                 episode,
                 nodeSeries(facts.nodes, 'decidedUpTo'),
-                `No heartbeat came from ${node.name}, and it provided no record of that time.`,
+                `No heartbeat came from ${node.name}, and it provided no flight record for that time.`,
               ),
             ],
           })),
       ),
-  against: () => 'Every node was heard by a peer or provided its own record.',
+  against: () => 'Every node was in contact with a peer or provided its own flight record.',
 };
