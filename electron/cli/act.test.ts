@@ -21,7 +21,7 @@ function pauseTwo(example: Example, given = {}) {
 
 it.each<[string, Example]>([
   ['Writes stop. To confirm', { voters: 3 }],
-  ['node-3 does not answer', { voters: 7, change: { 3: { sample: false } } }],
+  ['node-3 does not respond', { voters: 7, change: { 3: { sample: false } } }],
 ])('pauses none of several nodes if it says "%s"', async (message, example) => {
   const { run, done } = pauseTwo(example);
   await expect(done).rejects.toThrow(message);
@@ -39,5 +39,5 @@ it.for([
 ] as const)('with %j, prints the steps: %s', async ([given, prints]) => {
   vi.mocked(print).mockClear();
   await pauseTwo({ voters: 5 }, given).done;
-  expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: arm the end')).toBe(prints);
+  expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: set the fault to expire')).toBe(prints);
 });

@@ -12,13 +12,16 @@ import type { ReadingClient } from './reading-client.ts';
 import { readAuthorities, readSecretFile, secretFromStdin } from './text-input.ts';
 
 export const s3Options = {
-  '--s3-access-key <id>': 'the access key for S3',
-  '--s3-secret-stdin': 'read its secret key from stdin',
-  '--s3-session-token-file <file>': 'the session token of a temporary login',
-  '--s3-region <region>': "the bucket's region (default: from the address or the server)",
-  '--s3-ca <file>': "the CA of S3's endpoint, unless it is a public one",
+  '--s3-access-key <id>': 'S3 access key ID',
+  '--s3-secret-stdin': 'read the S3 secret key from stdin',
+  '--s3-session-token-file <file>': 'file with the session token for temporary S3 credentials',
+  '--s3-region <region>': 'region of the S3 bucket (default: detected from the URL or the server)',
+  '--s3-ca <file>': 'CA certificate for an S3 endpoint that does not use a public CA',
 };
-export const sourceOptions = { '--identity <file>': "age's secret key, for an encrypted backup", ...s3Options };
+export const sourceOptions = {
+  '--identity <file>': 'age secret key file, for decrypting an encrypted backup',
+  ...s3Options,
+};
 
 async function tokenIn(file: string): Promise<string> {
   const option = '--s3-session-token-file';
@@ -42,8 +45,8 @@ export async function s3LoginOf(given: Values<typeof s3Options>): Promise<S3Logi
   const parts = await s3PartsOf(given);
   if (Object.keys(parts).length === 0) return undefined;
   if (parts.accessKey === undefined || parts.secretKey === undefined)
-    throw new UsageError('a login for S3 needs both --s3-access-key and --s3-secret-stdin');
-  return parsed(s3LoginSchema, parts, 'the login for S3');
+    throw new UsageError('S3 credentials require both --s3-access-key and --s3-secret-stdin');
+  return parsed(s3LoginSchema, parts, 'the S3 credentials');
 }
 
 export async function identityOf({ identity }: { readonly identity?: string }): Promise<string | undefined> {

@@ -15,7 +15,7 @@ test("a host's own folder counts before the one for all, in either order", () =>
 test('a folder that would not be used is refused', () => {
   expect(() => foldersFor('c=/fast')).toThrow("c is not one of the cluster's hosts, a and b");
   expect(() => foldersFor('a=b=/fast')).toThrow('absolute path');
-  expect(() => foldersFor('/srv/.synod')).toThrow('a hidden folder cannot be used');
+  expect(() => foldersFor('/srv/.synod')).toThrow('a hidden directory cannot be used');
 });
 
 const ports = { peerPort: 2380, clientPort: 2379 };

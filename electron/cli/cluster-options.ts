@@ -70,13 +70,14 @@ function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): R
 }
 
 export const newClusterOptions = {
-  '--hosts <hosts>': commaList('the hosts of a new cluster'),
-  '--place <home|system>': "install in the login's home, or as root in system folders (default: home)",
-  '--data-dir <[host=]folder>': repeated('folder for the data, on one host or on all others'),
-  '--peer-port <port>': portNumber('port between nodes'),
-  '--client-port <port>': portNumber('port for clients'),
-  '--ca <name>': 'the intermediate that signs the certificates that clients see; see "synod ca"',
-  '--client-ca <file>': repeated('also admit the clients of this CA'),
+  '--hosts <hosts>': commaList('hosts that will run the nodes of a new cluster'),
+  '--place <home|system>':
+    "installation mode: in the SSH user's home directory, or as root in system directories (default: home)",
+  '--data-dir <[host=]folder>': repeated('data directory for all hosts; prefix it with HOST= to set it for one host'),
+  '--peer-port <port>': portNumber('port for traffic between nodes'),
+  '--client-port <port>': portNumber('port for client connections'),
+  '--ca <name>': 'intermediate CA that signs the client-facing certificates; see "synod ca"',
+  '--client-ca <file>': repeated('also accept client certificates issued by this CA'),
   ...settingOptions,
 };
 export type ClusterOptions = Values<typeof newClusterOptions>;
@@ -139,7 +140,9 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
   const wanted = requestOf(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
   const run = (verb: string, ...words: string[]) => commandLine(['cluster', verb, name, ...words]);
   const added = wanted.hostIds.map((hostId) => findHost(fleet, hostId)).filter((host) => !hosts.includes(host));
-  const differences = added.map((host) => `It has no node on ${host.name}. To add one: ${run('add-node', host.name)}`);
+  const differences = added.map(
+    (host) => `The cluster has no node on ${host.name}. To add one: ${run('add-node', host.name)}`,
+  );
   for (const node of nodes) {
     const host = findHost(fleet, node.hostId).name;
     const { peerPort, clientPort, dataFolder = null } = node;
@@ -150,25 +153,31 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
     // The only node cannot be replaced on its own host.
     const replace = run('replace-node', node.name, nodes.length > 1 ? host : 'OTHER-HOST', ...ports, ...dataDir);
     if (!wanted.hostIds.includes(node.hostId))
-      differences.push(`It also has ${node.name} on ${host}. To remove it: ${run('remove-node', node.name)}`);
+      differences.push(
+        `The cluster also has ${node.name} on ${host}. To remove the node: ${run('remove-node', node.name)}`,
+      );
     else if (peer !== peerPort || client !== clientPort)
       differences.push(
-        `${node.name} has the ports ${peerPort} (peers) and ${clientPort} (clients). To change them: ${replace}`,
+        `${node.name} uses ports ${peerPort} (peers) and ${clientPort} (clients). To change them: ${replace}`,
       );
     else if (folder !== dataFolder)
       differences.push(
-        `${node.name} has its data in ${dataFolder ?? 'the standard folder'}. To move it: ${run('move-node', node.name, ...dataDir)}`,
+        `${node.name} stores its data in ${dataFolder ?? 'the standard directory'}. To move it: ${run('move-node', node.name, ...dataDir)}`,
       );
   }
   if (wanted.place !== place)
     differences.push(
-      `Its place is ${place}, which cannot change. To restore a backup as a new cluster, first take one: ${run('backup', '--to', 'FILE')}`,
+      `The installation mode is ${place} and cannot be changed. To restore the data into a new cluster, first take a backup: ${run('backup', '--to', 'FILE')}`,
     );
   if (differences.length > 0 && cluster.lifecycle === 'incomplete')
-    differences.push(`If it has never served, destroy it instead and create it again: ${run('destroy')}`);
+    differences.push(
+      `If the cluster has never served clients, destroy it instead and create it again: ${run('destroy')}`,
+    );
   const settings = otherSettings(cluster.settings, given);
   if (settings.now.length > 0)
-    differences.push(`It has ${settings.now.join(' ')}. To change that: ${run('configure', ...settings.wanted)}`);
+    differences.push(
+      `The cluster is configured with ${settings.now.join(' ')}. To change that: ${run('configure', ...settings.wanted)}`,
+    );
   if (differences.length > 0)
     throw new UsageError(`the cluster "${name}" exists, and these options do not change it.`, differences);
 }
@@ -191,13 +200,15 @@ export async function refuseOtherCas(
   const differences: string[] = [];
   if (given.ca !== undefined && given.ca !== ca?.name) {
     const rotate = commandLine(['cluster', 'rotate-certificates', name, '--ca', given.ca]);
-    differences.push(`It is under ${ca?.subject ?? 'its own CA'}. To change that: ${rotate}`);
+    differences.push(
+      `The cluster's certificates are signed by ${ca?.subject ?? 'its own CA'}. To change that: ${rotate}`,
+    );
   }
   for (const file of given.clientCa ?? []) {
     const wanted = await clientCasIn(await readCertificateFiles([file]), Date.now());
     if (wanted.every((one) => clientCas.some(({ certificate }) => certificate === one))) continue;
     const add = commandLine(['auth', 'client-ca', 'add', file, '--cluster', name]);
-    differences.push(`It does not trust the CA in ${file}. To change that: ${add}`);
+    differences.push(`The cluster does not trust the CA in ${file}. To change that: ${add}`);
   }
   if (differences.length > 0)
     throw new UsageError(`the cluster "${name}" exists, and these options do not change it.`, differences);

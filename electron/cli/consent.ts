@@ -35,7 +35,7 @@ const ways = {
   preview: { by: ['yes', 'confirm'], otherwise: 'show' },
   members: { by: ['yes'], otherwise: 'show' },
   plan: { by: ['yes'], otherwise: 'show', neverAsks: true },
-  adoption: { by: ['yes'], otherwise: 'show', neverAsks: true, lead: 'Nothing was taken over. To take it over' },
+  adoption: { by: ['yes'], otherwise: 'show', neverAsks: true, lead: 'Nothing was adopted. To adopt the cluster' },
   file: { by: ['yes', 'plan'], otherwise: 'show' },
   // A line that is missing from a file deletes a node, so `--yes` is not enough.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
@@ -89,7 +89,7 @@ async function saysYes({ what = '', names = [], question }: Matter): Promise<boo
 /** Refuses a wrong name in `--confirm`, even if no confirmation is needed. Throws UsageError. */
 export function refuseOtherName({ confirm }: Consent, name: string): void {
   if (confirm !== undefined && confirm !== name)
-    throw new UsageError(`--confirm says "${confirm}", not "${name}". Nothing was changed.`);
+    throw new UsageError(`--confirm "${confirm}" does not match "${name}". Nothing was changed.`);
 }
 
 /** Like `agree`, for a change with steps. `more`: lines after them. Throws CommandFailure with all refusals. */

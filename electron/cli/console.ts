@@ -111,7 +111,9 @@ export async function serveUntilInterrupted(options: GlobalOptions, port: number
   const running = await addressOfRunning(stateDir);
   if (running !== null) {
     if (port !== 0 && new URL(running).port !== String(port))
-      throw new UsageError(`the console already runs on port ${new URL(running).port}. Stop it first, or omit --port`);
+      throw new UsageError(
+        `the console is already running on port ${new URL(running).port}. Stop it first, or omit --port`,
+      );
     printResult(options, { url: running }, () => running);
     note('The console is already running. This address opens it again.');
     return;

@@ -75,7 +75,7 @@ const earlier = new WeakSet<EngineClient>();
 export function refuseEarlierEngine(client: EngineClient, options: Record<string, unknown>): void {
   const given = Object.keys(options).find((flag) => options[flag] !== undefined);
   if (given !== undefined && earlier.has(client))
-    throw new UsageError(`the running console is of an earlier release, without ${given}; close it first`);
+    throw new UsageError(`the running console is an earlier release that does not support ${given}; close it first`);
 }
 
 const repeating = new WeakMap<EngineClient, OtherOptions>();
@@ -99,7 +99,7 @@ async function answering<T>(client: EngineClient, work: (client: EngineClient) =
 }
 
 const missing = (stateDir: string) =>
-  `state folder ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`;
+  `state directory ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`;
 
 /**
  * Runs `work` with the running engine of the state folder, or starts one that other commands may join. `isRepeatable`:
@@ -143,7 +143,7 @@ export async function withEngineAnew<T>(
 }
 
 export function noteNewFolder(stateDir: string): void {
-  if (isUnknownFolder(stateDir)) note(`Creating the state folder ${stateDir}. It has no hosts yet.`);
+  if (isUnknownFolder(stateDir)) note(`Creating the state directory ${stateDir}. It has no hosts yet.`);
 }
 
 const MOST_ATTEMPTS = 3;
@@ -166,7 +166,7 @@ async function withEngineOf<T>(
       if (!isOver() || error instanceof OnlyShown) throw error;
       if (!isRepeatable || attempt === MOST_ATTEMPTS || wasInterrupted())
         throw engineEnded(isOfCommand, repeating.get(client) ?? {});
-      note('The engine that this command shared has ended. Beginning again.');
+      note('The Synod process that this command was using has exited. Starting again.');
     } finally {
       await close();
     }
@@ -190,9 +190,9 @@ function engineEnded(isOfCommand: boolean, options: OtherOptions): CommandFailur
   return new CommandFailure({
     kind: 'consoleEnded',
     message: isOfCommand
-      ? 'This command shared the engine of another command, whose process has ended.'
+      ? 'This command was using the process of another Synod command, which has exited.'
       : 'The console that this command was using has stopped.',
-    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other one' : 'console'}: ${again(options)}`,
+    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other command' : 'console'}: ${again(options)}`,
   });
 }
 

@@ -28,7 +28,7 @@ it('shows progress, offers the browser within 10 s, and does not repeat a downlo
   expect(offers).toBe(1);
   vi.advanceTimersByTime(STALLED_AFTER_MS);
   await downloading;
-  expect(written.mock.calls.join()).toMatch(/2 MB received[^]*tries again tomorrow/);
+  expect(written.mock.calls.join()).toMatch(/2 MB received[^]*will try again tomorrow/);
   written.mockClear();
   await downloadElectron(folder, () => offers++);
   expect(written).not.toHaveBeenCalled();

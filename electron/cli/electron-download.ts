@@ -25,9 +25,9 @@ export async function downloadElectron(packageDir: string, offerBrowser: () => v
   try {
     makePrivateFolder(cacheDir());
     writeFileSync(marker, String(Date.now()));
-    note(`Synod tries again tomorrow, or when you delete ${marker}.`);
+    note(`Synod will try again tomorrow, or when you delete ${marker}.`);
   } catch {
-    note('Synod tries again at its next start.');
+    note('Synod will try again the next time it starts.');
   }
 }
 

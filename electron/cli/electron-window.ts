@@ -137,8 +137,8 @@ async function endOf(child: Application): Promise<{ exitCode: number | null; sai
 export function obstacleIn(said: string, sandboxHelper: string): string {
   if (/no usable sandbox|SUID sandbox helper|Failed to move to new namespace/i.test(said))
     return [
-      'Electron cannot start its sandbox: this system does not allow user namespaces for normal programs, like Ubuntu since 24.04.',
-      `To allow it for this copy: sudo chown root:root '${sandboxHelper}' && sudo chmod 4755 '${sandboxHelper}'`,
+      'Electron cannot start its sandbox: this system does not allow unprivileged user namespaces (the default since Ubuntu 24.04).',
+      `To enable the sandbox for this installation: sudo chown root:root '${sandboxHelper}' && sudo chmod 4755 '${sandboxHelper}'`,
     ].join('\n');
   const library = /error while loading shared libraries: ([^:\s]+)/.exec(said)?.[1];
   if (library !== undefined) return `Electron cannot start: the library ${library} is not installed.`;

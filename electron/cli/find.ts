@@ -45,5 +45,7 @@ export function findNodeOrFormer(cluster: ClusterView, text: string): { nodeId: 
 }
 
 function known(all: readonly { name: string }[], what: string): string {
-  return all.length === 0 ? `There are no ${what} yet.` : `There are: ${all.map(({ name }) => name).join(', ')}.`;
+  return all.length === 0
+    ? `There are no ${what} yet.`
+    : `Available ${what}: ${all.map(({ name }) => name).join(', ')}.`;
 }

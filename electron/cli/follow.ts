@@ -35,7 +35,7 @@ export async function follow(
         .map(whereOf)
         .join(', ') ?? '';
     if (!stop) return left.abort();
-    note('Stopping at a point from which it can continue. Press Ctrl-C again to exit immediately.');
+    note('Stopping at a point from which the operation can be resumed. Press Ctrl-C again to exit immediately.');
     // If the engine has gone, following the operation fails too, and says so.
     stop(operationId).catch(() => {});
   };

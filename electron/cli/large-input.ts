@@ -30,7 +30,7 @@ export async function openLargeInput(path: string, maxBytes: number): Promise<Fi
 async function spool(pipe: string, maxBytes: number): Promise<FileHandle> {
   const path = join(tmpdir(), `synod-${randomUUID()}`);
   const notCopied = ({ code }: NodeJS.ErrnoException): never => {
-    throw new FileNotRead(code, `it cannot be copied to ${tmpdir()} (${code}). Give a regular file instead`);
+    throw new FileNotRead(code, `it cannot be copied to ${tmpdir()} (${code}). Specify a regular file instead`);
   };
   const copy = await open(path, 'wx+', 0o600).catch(notCopied);
   try {

@@ -72,10 +72,10 @@ async function withLock(work) {
       writeFileSync(lock, String(process.pid), { flag: 'wx' });
       break;
     } catch (error) {
-      if (error.code !== 'EEXIST') fail(`${error.message}. Run the first start as the owner of this folder.`);
+      if (error.code !== 'EEXIST') fail(`${error.message}. The first time, run Synod as the owner of this directory.`);
       if (!holderLives(lock)) rmSync(lock, { force: true });
       else if (Date.now() > deadline)
-        fail(`another start is still setting up (${lock}). Wait for it or remove the file.`);
+        fail(`another Synod process is still setting up (${lock}). Wait for it or remove the file.`);
       else await pause(200);
     }
   }

@@ -17,7 +17,7 @@ test('the argument is a store or a cluster, and no backup file', () => {
   expect(sourceOf('db4:/mnt/backups', { cluster: 'orders' })).toEqual({ from: 'db4:/mnt/backups', cluster: 'orders' });
   expect(sourceOf(import.meta.dirname, {})).toEqual({ from: import.meta.dirname });
   expect(sourceOf('orders', {})).toEqual({ cluster: 'orders' });
-  expect(() => sourceOf(import.meta.filename, {})).toThrow('one moment only');
+  expect(() => sourceOf(import.meta.filename, {})).toThrow('only one point in time');
 });
 
 test('the hints name revisions in place of the time that was typed', () => {
@@ -34,6 +34,6 @@ test('the hints name revisions in place of the time that was typed', () => {
   ] as const;
   expect(hintsFor({ remedies }, ['cluster', 'restore', '--at', '10m', '--into', 'orders'])).toEqual([
     'To restore revision 7: synod cluster restore --into orders --revision 7',
-    'To go on: synod cluster restore --revision 9 --into orders',
+    'To continue: synod cluster restore --revision 9 --into orders',
   ]);
 });

@@ -16,11 +16,14 @@ import { interrupt, onFirstInterrupt } from './signals.ts';
 
 export const momentOptions = {
   '--at <time>': {
-    about: 'restore this moment: how long ago (10m), a time (14:02), a date and time, or latest',
+    about: 'point in time to restore: a relative time (10m), a time of day (14:02), a date and time, or "latest"',
     conflicts: ['revision'],
   },
-  '--revision <number>': { about: 'restore this revision', parse: wholeNumber(1, Number.MAX_SAFE_INTEGER) },
-  '--cluster <cluster>': 'with --at or --revision, the source cluster; otherwise like --into',
+  '--revision <number>': {
+    about: 'restore the data as of this revision',
+    parse: wholeNumber(1, Number.MAX_SAFE_INTEGER),
+  },
+  '--cluster <cluster>': 'source cluster for --at or --revision; without those options, same as --into',
 };
 type MomentValues = Values<typeof momentOptions>;
 
@@ -30,7 +33,7 @@ export function targetOf({ at, revision }: MomentValues): RestoreTarget | null {
   if (at === undefined) return null;
   if (at.trim().toLowerCase() === 'latest') return { kind: 'latest' };
   const atUnixMs = timeOf('--at', at);
-  if (atUnixMs > Date.now()) throw new UsageError(`--at ${at}: that is in the future`);
+  if (atUnixMs > Date.now()) throw new UsageError(`--at ${at}: that time is in the future`);
   return { kind: 'time', atUnixMs };
 }
 
@@ -49,7 +52,7 @@ export function sourceOf(
   if (here === undefined && cluster === undefined && nameSchema.safeParse(place).success) return { cluster: place };
   if (here?.isFile() && readBackupName(basename(place)) === null)
     throw new UsageError(
-      `${place} holds one moment only. For --at and --revision, give the backups' store or leave it out`,
+      `${place} contains only one point in time. With --at or --revision, specify a backup destination or omit the argument`,
     );
   return { cluster, from: locationOf(place) };
 }
@@ -79,7 +82,7 @@ export async function followReplay<Done extends { kind: 'done' }>(
     left.abort();
   });
   const startedAtMs = performance.now();
-  let doing = 'listing the store';
+  let doing = 'listing the backup destination';
   const stopTelling = keepTelling(() => [
     `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${doing}`,
   ]);
@@ -90,7 +93,7 @@ export async function followReplay<Done extends { kind: 'done' }>(
     throw new Interrupted({
       kind: 'interrupted',
       message: 'The replay was stopped. Nothing was changed.',
-      nextStep: 'Run the command again to begin anew.',
+      nextStep: 'Run the command again to restart the replay.',
     });
   } finally {
     stopTelling();

@@ -144,7 +144,7 @@ async function whenHeard(
     limit.stop();
   }
   note(
-    `${names()} did not answer within ${formatDuration(Math.max(PATIENCE_MS, waitedMs))}. The state there is unknown.`,
+    `${names()} did not respond within ${formatDuration(Math.max(PATIENCE_MS, waitedMs))}. The state there is unknown.`,
   );
   return latest;
 }

@@ -31,7 +31,7 @@ export function openAppWindow(url: string, onStarted: () => void): AppWindow {
   const browser = process.env['SYNOD_BROWSER'] ?? findBrowser();
   if (browser === null) return noWindow('No Chromium-based browser was found.');
   // Chromium's sandbox does not work as root, and must not be disabled.
-  if (process.getuid?.() === 0) return noWindow('Browsers are not started as root.');
+  if (process.getuid?.() === 0) return noWindow('Synod does not start a browser as root.');
   const profile = mkdtempSync(join(tmpdir(), 'synod-window-'));
   const words = [`--app=${url}`, `--user-data-dir=${profile}`, ...windowOptions, ...desktop.displaySwitches()];
   const child = spawn(browser, words, { stdio: 'ignore' }).once('spawn', onStarted);

@@ -7,13 +7,13 @@ import { type Bounds, readDuration, type Unreadable } from '../contract/quantiti
 import { readEnd, readTime } from '../contract/times.ts';
 import { note, UsageError } from './context.ts';
 
-export const clusterOption = { '--cluster <cluster>': 'the cluster, if there are several' };
-export const whyOption = { '--why <text>': 'the reason, for the audit' };
-export const yesOption = { '--yes': 'run without asking' };
+export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };
+export const whyOption = { '--why <text>': 'reason to record in the audit log' };
+export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 
 /** `what`: the kind of thing whose name `--confirm` takes. */
 export function consentOptions<What extends string>(what: What) {
-  const named = { [`--confirm <${what}>`]: 'like --yes, but only if it names what is changed' };
+  const named = { [`--confirm <${what}>`]: 'like --yes, but only if this name matches the object being changed' };
   return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
 }
 
@@ -33,13 +33,13 @@ export const required = (about: string) => ({ about, isRequired: true as const }
 export const portNumber = (about: string) => ({ about, parse: wholeNumber(1, 65535) });
 
 export const passphraseOption = { '--passphrase-stdin': 'read the passphrase from stdin' };
-export const outOption = { '--out <file>': required('the file to create; it must not exist') };
+export const outOption = { '--out <file>': required('output file, which must not exist yet') };
 
 export function wholeNumber(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (!Number.isInteger(value) || value < min || value > max)
-      throw new InvalidArgumentError(`give a whole number from ${min} to ${max}.`);
+      throw new InvalidArgumentError(`specify a whole number from ${min} to ${max}.`);
     return value;
   };
 }
@@ -73,8 +73,11 @@ export function parsed<T>(schema: z.ZodType<T>, value: unknown, what: string): T
 }
 
 export const periodOptions = (since: string) => ({
-  '--from <time>': { about: 'start: how long ago (15m, 3d), a time (14:02), or a date and time', default: since },
-  '--to <time>': { about: 'end, in the same form', default: 'now' },
+  '--from <time>': {
+    about: 'start of the period: a relative time (15m, 3d), a time of day (14:02), or a date and time',
+    default: since,
+  },
+  '--to <time>': { about: 'end of the period, in the same format as --from', default: 'now' },
 });
 type PeriodOptions = Readonly<Record<'from' | 'to', string>>;
 

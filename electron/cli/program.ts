@@ -83,9 +83,9 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   const program = new Command('synod')
     .description('Provision, operate, break and explain real Paxos clusters over SSH')
     .version(version)
-    .option('--state <dir>', 'state folder (default: SYNOD_STATE, else the standard folder of this system)')
+    .option('--state <dir>', "state directory (default: SYNOD_STATE, or this system's standard location)")
     .option('--json', 'print one JSON object on stdout')
-    .option('--sudo-password-stdin', 'read the sudo password from stdin, for hosts where sudo asks')
+    .option('--sudo-password-stdin', 'read the sudo password from stdin, for hosts that require it')
     .exitOverride()
     // Commander's own takes only one word, and no topics.
     .helpCommand(false)
@@ -102,11 +102,13 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     const { state, sudoPasswordStdin } = program.opts<GlobalOptions>();
     const word = command.parent === program ? command.name() : '';
     if (word === 'demo' && state !== undefined)
-      throw new UsageError('the demo has a temporary state folder. For hosts in yours: synod lab up');
+      throw new UsageError(
+        'the demo uses a temporary state directory. To add test hosts to your own state directory: synod lab up',
+      );
     if (!sudoPasswordStdin) return;
     if (['demo', 'serve', 'start'].includes(word))
-      throw new UsageError("the console asks for sudo's password when it needs it; omit --sudo-password-stdin");
-    keepSudoPassword(await secretFromStdin('--sudo-password-stdin', "sudo's password: "));
+      throw new UsageError('the console asks for the sudo password when needed; omit --sudo-password-stdin');
+    keepSudoPassword(await secretFromStdin('--sudo-password-stdin', 'sudo password: '));
   });
   for (const add of [...commands, ...helpCommands(program)]) add(program);
   addOverview(program);

@@ -13,6 +13,6 @@ export function waysOut(cluster: Stopped, typed?: readonly string[]): string[] {
 
 export function wayToRecover({ name, hasLostMajority }: Stopped, typed?: readonly string[]): string[] {
   return hasLostMajority
-    ? [`if the other nodes are gone for good: ${commandLine(['cluster', 'recover', name], typed)}`]
+    ? [`if the other nodes are permanently lost: ${commandLine(['cluster', 'recover', name], typed)}`]
     : [];
 }

@@ -35,7 +35,7 @@ export async function readText(
 
 /** A message does not repeat the path, which may be the secret itself by mistake. */
 export async function readSecretFile(given: string, option: string): Promise<string> {
-  return decodeText(await readBytes(given, SECRET_FILE_BYTES, `the file of ${option}`));
+  return decodeText(await readBytes(given, SECRET_FILE_BYTES, `the file for ${option}`));
 }
 
 /** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
@@ -53,9 +53,9 @@ export async function readingsOfSecret(
     if (secret) return { secret };
     throw new UsageError(`${option}: nothing was typed`);
   }
-  const bytes = await readBytes('-', SECRET_FILE_BYTES, `the input of ${option}`);
+  const bytes = await readBytes('-', SECRET_FILE_BYTES, `the input for ${option}`);
   const [secret = ''] = decodeText(bytes).split('\n');
-  if (secret === '') throw new UsageError(`${option}: nothing came from stdin`);
+  if (secret === '') throw new UsageError(`${option}: stdin was empty`);
   const [undecoded = ''] = String(bytes).split(/\r?\n/);
   return undecoded === secret ? { secret } : { secret, undecoded };
 }

@@ -1,43 +1,44 @@
 /** Texts of `synod help TOPIC`. */
 export const topics: Readonly<Record<string, string>> = {
-  'exit-codes': `0   done
-1   failed, or a check failed
-2   wrong use; nothing was changed
+  'exit-codes': `0   success
+1   the command or a check failed
+2   usage error; nothing was changed
 130 interrupted with Ctrl-C; 143 by SIGTERM, 129 by SIGHUP
 
-Some commands have more, which their --help lists. A change that was only shown
-ends with 2. For cluster plan and cluster apply, wrong use is 64.`,
+Some commands have additional exit codes, which are listed in their --help. A command
+that only shows a preview of a change exits with 2. "cluster plan" and "cluster apply"
+exit with 64 on a usage error.`,
 
-  consent: `Commands that stop writes, delete data or show a preview ask first. At a terminal,
-answer yes or no, or type the name of what is deleted.
+  consent: `Commands that stop writes, delete data or show a preview ask for confirmation. At a
+terminal, answer yes or no, or type the name of the object to be deleted.
 
-A script passes --yes, or --confirm NAME where it is offered. Otherwise nothing is
-changed, and the exit code is 2. Exceptions:
-  node stop and kill, restarts, failover and partitions run anyway, with a warning.
-  Changes of members need --yes, also beside --confirm.
-  A cluster file that deletes nodes needs --confirm with their names.
-  Commands in a drill's file need --allow-commands.`,
+In a script, pass --yes, or --confirm NAME if the command supports it. Otherwise nothing
+is changed, and the exit code is 2. Exceptions:
+  "node stop", "node kill", restarts, failovers and partitions run anyway, with a warning.
+  Membership changes require --yes, even if you pass --confirm.
+  A cluster file that deletes nodes requires --confirm with their names.
+  Shell commands in a drill file require --allow-commands.`,
 
-  environment: `SYNOD_STATE      the state folder, if there is no --state option
+  environment: `SYNOD_STATE      the state directory, unless --state is specified
 SYNOD_LOG        log level of the engine: debug, info, warn or error; logs are
                  JSON lines on stderr
 SYNOD_BROWSER    the browser for the console's window
 NO_COLOR         disables colours
 XDG_STATE_HOME, XDG_CACHE_HOME
-                 parent folders of the default state folder and the cache
+                 parent directories of the default state directory and the cache
 SSH_AUTH_SOCK    the SSH agent for logins`,
 
   files: `On this computer:
-  ~/.local/state/synod    the state folder: hosts, clusters, trusted host keys,
+  ~/.local/state/synod    the state directory: hosts, clusters, trusted host keys,
                           history, each cluster's CA key, and
-                          the company's intermediates. Back it up.
+                          your company's intermediate CAs. Back it up.
   ~/.cache/synod          files that can be downloaded again
   ~/.ssh/config, ~/.ssh/known_hosts
-                          read, never written
+                          SSH settings, which Synod reads but never writes
 
 On hosts:
   ~/.synod                programs, nodes and their data
   /opt/synod, /etc/synod, /var/lib/synod
-                          the same with --place system
+                          programs, nodes and their data with --place system
 "synod cluster destroy" deletes nodes and their files.`,
 };

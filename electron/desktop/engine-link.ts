@@ -96,7 +96,7 @@ export class EngineProcess {
     if (this.#isJoined && !existsSync(join(this.#options.stateDir, 'fleet.db'))) {
       void this.#askToRetry(
         'The clusters that this window showed were removed.',
-        'A demo deletes everything when it ends.',
+        'A demo deletes everything it created when it exits.',
       );
       return;
     }
@@ -104,7 +104,7 @@ export class EngineProcess {
     if (code !== 0) this.#deathsAtMs.push(Date.now());
     if (this.#deathsAtMs.filter((atMs) => Date.now() - atMs < 60_000).length > MAX_DEATHS_A_MINUTE)
       void this.#askToRetry(
-        `The engine keeps stopping (exit code ${code}).`,
+        `The console's background process keeps exiting (exit code ${code}).`,
         'The clusters keep running without the console.',
       );
     else this.#start();
@@ -122,7 +122,7 @@ export class EngineProcess {
   async #askToRetry(message: string, detail: string): Promise<void> {
     const { response } = await dialog.showMessageBox({
       type: 'error',
-      title: 'Synod has no engine',
+      title: "Synod's background process is not running",
       message,
       detail,
       buttons: ['Try again', 'Quit'],

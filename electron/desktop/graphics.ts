@@ -50,7 +50,9 @@ function isDrawnInTime(window: BrowserWindow, drawn: Promise<void>): Promise<boo
 }
 
 function restart(): void {
-  process.stderr.write('The graphics driver draws nothing. Synod restarts its window without the driver.\n');
+  process.stderr.write(
+    'The graphics driver is not rendering anything. Synod is restarting its window without the driver.\n',
+  );
   reportToCommand('blank');
   void quitNow(isStartedByCommand ? {} : { restartWith: WITHOUT_DRIVER });
 }

@@ -27,7 +27,7 @@ async function offerBrowser(signal: AbortSignal): Promise<void> {
     type: 'info',
     title: 'No window yet',
     message: "Synod's window has not appeared yet.",
-    detail: 'On a slow computer it may still come. The console also works in a browser.',
+    detail: 'On a slow computer, the window may still appear. The console also works in a browser.',
     buttons: ['Keep waiting', 'Open in a browser'],
     defaultId: 0,
     cancelId: 0,

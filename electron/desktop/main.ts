@@ -71,8 +71,8 @@ function claimStateFolder(): boolean {
 }
 
 function refuseStateFolder(error: Error): void {
-  const nextStep = 'Make yourself its owner, or choose another folder with --synod-state=FOLDER.';
-  dialog.showErrorBox(`The state folder ${stateDir} cannot be used`, `${error.message}\n${nextStep}`);
+  const nextStep = 'Take ownership of the directory, or choose another directory with --synod-state=DIRECTORY.';
+  dialog.showErrorBox(`The state directory ${stateDir} cannot be used`, `${error.message}\n${nextStep}`);
   app.exit(1);
 }
 

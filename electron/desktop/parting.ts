@@ -43,7 +43,7 @@ export function partingQuestion({ operations, trialHosts }: GoingOn): Question |
     return {
       box: box({
         message: `"${first}"${count} is still running.`,
-        detail: `If you quit now, it stops halfway and its result stays unknown. ${trial || 'Your clusters keep running.'}`,
+        detail: `If you quit now, the operation is interrupted and its result will be unknown. ${trial || 'Your clusters keep running.'}`,
         buttons: ['Stay', 'Quit anyway'],
       }),
       meanings: ['stay', 'leave'],
@@ -54,7 +54,7 @@ export function partingQuestion({ operations, trialHosts }: GoingOn): Question |
     box: box({
       message: trial,
       detail:
-        'If you keep it, it is there when you open Synod again. Removing it deletes its hosts and all their data.',
+        'If you keep the cluster, it will be available when you open Synod again. Removing it deletes its hosts and all their data.',
       buttons: ['Cancel', 'Remove it and quit', 'Keep it and quit'],
     }),
     meanings: ['stay', 'removeTrial', 'leave'],

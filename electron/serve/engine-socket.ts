@@ -110,7 +110,7 @@ async function dial(stateDir: string, caller: Caller): Promise<Dialed | null> {
     throw new FailureError(
       {
         kind: 'engineSilent',
-        message: `The engine that uses ${stateDir} does not answer: ${failed.message}.`,
+        message: `The Synod process that uses ${stateDir} does not respond: ${failed.message}.`,
         nextStep: `Wait for it, or stop it; the clusters keep running. Its process id is in ${join(stateDir, 'engine.json')}.`,
       },
       { cause: failed },

@@ -58,7 +58,7 @@ function refuseLongPath(path: string): void {
   if (tooMany <= 0) return;
   throw new FailureError({
     kind: 'stateFolderUnusable',
-    message: `The state folder's path is too long for a socket in it: ${path}`,
-    nextStep: `Choose a state folder whose path is at least ${tooMany} bytes shorter.`,
+    message: `The path of the state directory is too long for a socket: ${path}`,
+    nextStep: `Choose a state directory whose path is at least ${tooMany} bytes shorter.`,
   });
 }

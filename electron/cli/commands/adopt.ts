@@ -25,11 +25,11 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 
 export const adoptCommands = [
   command('cluster adopt', {
-    about: "take over a cluster, or another console's changes, from the record on its hosts",
+    about: "start managing an existing cluster, or pick up another console's changes, from the record on its hosts",
     options: {
-      '--host <host>': { ...repeated('a host with one of its nodes'), isRequired: true },
-      '--authority <SHA256:…>': 'the expected fingerprint of its CA; export-keys prints it',
-      '--yes': 'take it over; otherwise it is only shown, with exit code 2',
+      '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
+      '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',
+      '--yes': 'adopt the cluster; without this option, only show a preview and exit with code 2',
       ...clusterOption,
     },
     async run(given, client) {
@@ -42,7 +42,7 @@ export const adoptCommands = [
       await agree(given, { way: 'adoption', show });
       const { digest, newHosts } = found;
       const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
-      printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} is taken over.`]);
+      printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} was adopted.`]);
       for (const { name } of newHosts)
         note(
           `${name} was added. Trust its host key (synod host trust ${name}), then run adopt again to get its certificates.`,
@@ -62,11 +62,11 @@ export const adoptCommands = [
     },
   }),
   command('cluster import-keys <file>', {
-    about: 'import a file of export-keys, before or after adopting the cluster',
+    about: 'import a CA key written by "cluster export-keys", before or after adopting the cluster',
     options: passphraseOption,
     engine: 'anew',
     async run({ file, ...given }, client) {
-      const { text: sealed } = await readText(file, { what: 'a file of keys', maxCharacters: MAX_SEALED_CHARACTERS });
+      const { text: sealed } = await readText(file, { what: 'a key file', maxCharacters: MAX_SEALED_CHARACTERS });
       const { secret, undecoded } = given.passphraseStdin
         ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
         : { secret: await asked('Passphrase: ') };
@@ -80,7 +80,7 @@ export const adoptCommands = [
     },
   }),
   command('cluster shared <cluster>', {
-    about: 'show which console is changing the cluster, and whether this one is up to date',
+    about: 'show which console is changing the cluster, and whether this console is up to date',
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
       const shared = await client.clusters.shared({ clusterId });
@@ -112,20 +112,22 @@ async function writeNew<T extends { sealed: string }>(name: string, exportKeys: 
 
 const standings: Readonly<Record<Adoption['standing'], string>> = {
   new: 'new to this console',
-  behind: 'changed by another console since this one last read it',
+  behind: 'changed by another console since this console last read it',
   same: 'already known to this console',
 };
 
 function describe(found: Adoption): Lines {
   const { lastOperation: last } = found;
   const when = new Date(last.startedAtUnixMs).toISOString();
-  const known = found.isAuthorityKnown ? 'known to this console' : 'new to this console: compare it with the other one';
+  const known = found.isAuthorityKnown
+    ? 'known to this console'
+    : 'new to this console: compare it with the fingerprint on the other console';
   return [
-    `${found.name} (${found.clusterId}), ${found.place} place, record ${found.sequence}: ${standings[found.standing]}`,
+    `${found.name} (${found.clusterId}), installation mode ${found.place}, record ${found.sequence}: ${standings[found.standing]}`,
     `CA ${found.authority}, ${known}`,
     found.hasKey
       ? 'the CA key is on this console: all commands work'
-      : 'the CA key is not on this console: status, kv, backup, restart, failover and destroy work. For the rest, use import-keys, or rotate-certificates --authority if the key is lost',
+      : 'the CA key is not on this console: status, kv, backup, restart, failover and destroy work. For other commands, run import-keys first, or rotate-certificates --authority if the key is lost',
     `last: "${last.title}" by ${last.who} at ${when}: ${last.result}`,
     table(found.members, adoptedColumns) ?? [],
     ...found.differences.map((difference) => `differs: ${difference}`),
@@ -163,7 +165,7 @@ function describeShared(shared: SharedRecord): Lines {
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
     behind === null ? upToDate : [behind.message, labelled('  next: ', withHints(behind))],
-    `${hosts - unreached.length} of ${counted(hosts, 'host')} answered`,
+    `${hosts - unreached.length} of ${counted(hosts, 'host')} responded`,
     ...unreached,
   ];
 }

@@ -31,32 +31,32 @@ import { grid, table } from '../table.ts';
 import { readAuthorities, readSecretFile, secretFromStdin } from '../text-input.ts';
 
 const receiverOptions = {
-  '--alertmanager <url>': 'send to its API v2, repeated while an alert fires',
-  '--webhook <url>': 'post to a chat tool, or to anything that reads what Alertmanager posts',
-  '--format <format>': { about: "the webhook's body", choices: webhookFormats, conflicts: ['mail'] },
-  '--heartbeat <url>': 'request it once a minute, while clients are served',
+  '--alertmanager <url>': 'send alerts to this Alertmanager (API v2), and resend them while they are firing',
+  '--webhook <url>': "post alerts to a chat tool, or to any service that accepts Alertmanager's webhook format",
+  '--format <format>': { about: 'payload format of the webhook', choices: webhookFormats, conflicts: ['mail'] },
+  '--heartbeat <url>': 'request this URL once per minute as long as the cluster is serving clients',
   '--token-stdin': { about: 'read a bearer token for the URL from stdin', conflicts: ['mail', 'tokenFile'] },
-  '--token-file <file>': { about: 'read that token from a file', conflicts: ['mail'] },
-  '--header <name>': { about: 'send the token in this header instead', conflicts: ['mail'] },
-  '--mail <addresses>': commaList('send mail to these'),
-  '--smtp <server>': `for --mail: ${SMTP_FORMS}`,
-  '--from <address>': 'for --mail: the sender (default: the first recipient)',
-  '--user <name>': 'for --mail: log in as this user',
-  '--password-stdin': "read that user's password from stdin",
-  '--ca-file <file>': "trust these CAs for the receiver's TLS, instead of the public ones",
-  '--name <name>': 'default: its kind',
+  '--token-file <file>': { about: 'read a bearer token for the URL from this file', conflicts: ['mail'] },
+  '--header <name>': { about: 'send the token in this HTTP header instead of Authorization', conflicts: ['mail'] },
+  '--mail <addresses>': commaList('send alerts to these email addresses'),
+  '--smtp <server>': `SMTP server for --mail: ${SMTP_FORMS}`,
+  '--from <address>': 'sender address for --mail (default: the first recipient)',
+  '--user <name>': 'SMTP user name for --mail',
+  '--password-stdin': 'read the SMTP password from stdin',
+  '--ca-file <file>': "verify the receiver's TLS certificate with the CAs in this file instead of the public CAs",
+  '--name <name>': 'name of the receiver (default: its type, such as webhook)',
 };
 type ReceiverOptions = Values<typeof receiverOptions>;
 
 export const alertCommands = [
-  group('alert', 'let the nodes tell you of trouble, with no console running'),
+  group('alert', 'manage alerts, which the nodes send even when no console is running'),
   command('alert add <cluster>', {
-    about: 'add a receiver: Alertmanager, a webhook, mail or a heartbeat',
+    about: 'add an alert receiver: Alertmanager, a webhook, email or a heartbeat URL',
     options: { ...receiverOptions, ...whyOption },
     notes: `
-A URL is treated as a secret; "-" reads it from stdin. Teams, Discord and Google Chat are
-recognised by their addresses. Other webhooks get Alertmanager's body, with a "text" that
-Slack and Mattermost show.`,
+URLs are treated as secrets. Specify "-" to read a URL from stdin. Teams, Discord and Google Chat
+are recognised by their URLs. Other webhooks receive Alertmanager's payload, with an additional
+"text" field that Slack and Mattermost display.`,
     prepare: (given) => receiverIn(given),
     async run(given, client, receiver) {
       await changeAlerts(given, client, { kind: 'add', receiver });
@@ -64,7 +64,7 @@ Slack and Mattermost show.`,
     },
   }),
   command('alert list [cluster]', {
-    about: 'show receivers, silences, the alerts that fire, and the rules',
+    about: 'list receivers, silences, firing alerts and alert rules',
     async run(given, client) {
       const cluster = await observedCluster(client, given.cluster);
       const { alerts = { receivers: [], silences: [], firing: null } } = cluster;
@@ -77,10 +77,10 @@ Slack and Mattermost show.`,
     },
   }),
   command('alert test <cluster> [receiver]', {
-    about: 'let each node send a test message; exit code 1 if one is not taken',
+    about: 'send a test alert from each node; exit with code 1 if any is not accepted',
     async run({ receiver = null, ...given }, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
-      const tested = await waitingFor('the receivers', client.alerts.test({ clusterId, receiver }));
+      const tested = await waitingFor('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
       const results = tested.results.map((one) => ({ ...one, nextStep: one.cause && nextStepFor(one.cause) }));
       const nextSteps = new Set(results.flatMap((one) => (one.nextStep ? `${one.receiver}: ${one.nextStep}` : [])));
       const ok = results.every(({ failure }) => failure === null);
@@ -91,21 +91,27 @@ Slack and Mattermost show.`,
     },
   }),
   command('alert remove <cluster> <receiver>', {
-    about: 'remove a receiver, and its secret from the hosts',
+    about: 'remove an alert receiver and delete its secret from the hosts',
     options: whyOption,
     run: (given, client) => changeAlerts(given, client, { kind: 'remove', name: given.receiver }),
   }),
   command('alert silence <cluster>', {
-    about: 'hold back new alerts for a while',
+    about: 'temporarily silence new alerts',
     options: {
-      '--for <duration>': { about: 'such as 2h; at most 30d', parse: duration(silenceBounds) },
+      '--for <duration>': {
+        about: 'duration of the silence, such as 2h (maximum: 30d)',
+        parse: duration(silenceBounds),
+      },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
-      '--host <host>': 'only those about this host, its node and the lost fault tolerance; never an outage',
+      '--host <host>':
+        'silence only alerts about this host, its node and the reduced fault tolerance; outages are still reported',
       ...whyOption,
     },
-    notes: 'What is still wrong at its end is reported then. Heartbeats and the ends of alerts are still sent.',
+    notes: `
+Problems that remain when the silence expires are reported then. Heartbeats and notifications
+of resolved alerts are still sent during a silence.`,
     prepare(given) {
-      if (given.for === undefined && !given.end) throw new UsageError('give --for DURATION, or --end');
+      if (given.for === undefined && !given.end) throw new UsageError('specify --for DURATION, or --end');
     },
     async run(given, client) {
       const hostId = given.host === undefined ? null : findHost(await client.fleet.get(), given.host).hostId;
@@ -113,14 +119,20 @@ Slack and Mattermost show.`,
     },
   }),
   command('alert configure <cluster>', {
-    about: 'set how soon alerts are sent, and where they link to',
+    about: 'set the alert delay and the console URL that alerts link to',
     options: {
-      '--after <duration>': { about: 'how long a problem must last; 10s at first', parse: duration(alertAfterBounds) },
-      '--console-url <url>': { about: 'a served console, or off for the desktop application', parse: consoleUrl },
+      '--after <duration>': {
+        about: 'how long a problem must last before an alert is sent (initially 10s)',
+        parse: duration(alertAfterBounds),
+      },
+      '--console-url <url>': {
+        about: 'console URL that alerts link to, or "off" to link to the desktop application',
+        parse: consoleUrl,
+      },
       ...whyOption,
     },
     prepare(given) {
-      if ((given.after ?? given.consoleUrl) === undefined) throw new UsageError('give --after or --console-url');
+      if ((given.after ?? given.consoleUrl) === undefined) throw new UsageError('specify --after or --console-url');
     },
     run: ({ after, consoleUrl: url, ...given }, client) =>
       changeAlerts(given, client, { kind: 'configure', afterMs: after, consoleUrl: url === 'off' ? null : url }),
@@ -142,12 +154,12 @@ async function receiverIn(given: ReceiverOptions): Promise<NewReceiver> {
   const { name, caFile, smtp, from, user, passwordStdin, format, header } = given;
   const [kind, other] = receiverKinds.filter((one) => given[one] !== undefined);
   if (kind === undefined || other !== undefined)
-    throw new UsageError('give one of --alertmanager, --webhook, --mail and --heartbeat');
+    throw new UsageError('specify one of --alertmanager, --webhook, --mail and --heartbeat');
   if (kind !== 'mail' && [smtp, from, user, passwordStdin].some((one) => one !== undefined))
     throw new UsageError('--smtp, --from, --user and --password-stdin can only be used with --mail');
   if (kind === 'mail' && smtp === undefined) throw new UsageError(`--mail needs --smtp: ${SMTP_FORMS}`);
   if ((user === undefined) !== (passwordStdin === undefined))
-    throw new UsageError('give --user and --password-stdin together');
+    throw new UsageError('specify --user and --password-stdin together');
   const value = given[kind] ?? '';
   const ca = caFile === undefined ? undefined : await readAuthorities(caFile);
   const password = passwordStdin ? await secretFromStdin('--password-stdin', `Password of ${user}: `) : undefined;
@@ -171,7 +183,7 @@ async function receiverIn(given: ReceiverOptions): Promise<NewReceiver> {
 
 async function tokenIn({ tokenStdin, tokenFile }: ReceiverOptions, url: string): Promise<string | undefined> {
   if (tokenStdin || tokenFile === '-') {
-    if (url === '-') throw new UsageError('stdin has the URL, so give the token with --token-file FILE');
+    if (url === '-') throw new UsageError('the URL is read from stdin, so specify the token with --token-file FILE');
     return secretFromStdin('--token-stdin', 'Token: ');
   }
   if (tokenFile === undefined) return undefined;
@@ -218,7 +230,7 @@ function describeAlerts({ name, alerts, proxy }: ClusterView): Lines {
       ),
     ),
     silences.map(({ host, untilUnixMs }) => `silenced: ${host ?? 'all'}, until ${formatZonedTime(untilUnixMs)}`),
-    firing === null ? 'firing: unknown, because no node reports' : firing.length === 0 ? 'firing: nothing' : [],
+    firing === null ? 'firing: unknown, because no node is reporting' : firing.length === 0 ? 'firing: nothing' : [],
     (firing ?? []).map(
       (one) => `firing: ${one.title}, since ${formatZonedTime(one.sinceUnixMs)}${one.isSilenced ? ' (silenced)' : ''}`,
     ),

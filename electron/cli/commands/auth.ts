@@ -22,22 +22,22 @@ import { secretFromStdin } from '../text-input.ts';
 import { answered, parseKey, previewedOptions, read, readNowOptions, whereOf } from './data.ts';
 
 const options = previewedOptions;
-const end = 'the range ends before this key';
+const end = 'end of the key range (exclusive)';
 const scopeOptions = {
-  '--prefix': "all keys that start with the key; '' is all keys",
-  '--from-key': 'all keys from the key on',
+  '--prefix': "treat the key as a prefix; an empty key ('') matches all keys",
+  '--from-key': 'match all keys that are greater than or equal to the given key',
   ...options,
 };
 const enableOptions = {
-  '--password-stdin': 'if the user root has to be added, read its password from stdin',
-  '--refuse-clients': 'with --yes: go on although clients of the last hour would be refused',
+  '--password-stdin': 'if the root user has to be created, read its password from stdin',
+  '--refuse-clients': 'with --yes, continue even if clients seen in the last hour would be rejected',
   ...options,
 };
 
 export const authCommands = [
-  group('auth', 'authentication, users, roles and certificates of a cluster'),
+  group('auth', 'manage authentication, users, roles and certificates'),
   command('auth status', {
-    about: 'show whether authentication is on, and all users and roles',
+    about: 'show whether authentication is enabled, and list all users and roles',
     options: readNowOptions,
     async run(given, client) {
       const where = await whereOf(client, given);
@@ -46,36 +46,40 @@ export const authCommands = [
     },
   }),
   command('auth enable', {
-    about: 'turn authentication on; shows first which clients would be refused',
+    about: 'enable authentication, after showing which clients would be rejected',
     options: enableOptions,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'authEnable', hasPassword: given.passwordStdin === true }),
   }),
   command('auth disable', {
-    about: 'turn authentication off',
+    about: 'disable authentication',
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'authDisable' }),
   }),
   group('auth user', 'add, change and delete users'),
   command('auth user add <user>', {
-    about: 'add a user; without a password, it can only ever use a certificate',
-    options: { '--password-stdin': 'read its password from stdin', '--role <role>': repeated('its role'), ...options },
+    about: 'add a user; a user created without a password can only ever authenticate with a certificate',
+    options: {
+      '--password-stdin': "read the user's password from stdin",
+      '--role <role>': repeated('role to grant to the user'),
+      ...options,
+    },
     run: ({ user, role: roles = [], passwordStdin: hasPassword = false, ...given }, client) =>
       changeAccess(given, client, { kind: 'userAdd', user, hasPassword, roles }),
   }),
   command('auth user passwd <user>', {
-    about: 'give a user a new password, from stdin or the terminal',
+    about: "change a user's password; the new password is read from stdin or the terminal",
     options,
     run: (given, client) => changeAccess(given, client, { kind: 'userPassword', user: given.user }),
   }),
   command('auth user grant-role <user> <roles...>', {
-    about: 'give a user roles',
+    about: 'grant roles to a user',
     options,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'userRoles', user: given.user, grant: given.roles, revoke: [] }),
   }),
   command('auth user revoke-role <user> <roles...>', {
-    about: 'take roles from a user',
+    about: 'revoke roles from a user',
     options,
     run: (given, client) =>
       changeAccess(given, client, { kind: 'userRoles', user: given.user, grant: [], revoke: given.roles }),
@@ -92,15 +96,15 @@ export const authCommands = [
     run: (given, client) => changeAccess(given, client, { kind: 'roleAdd', role: given.role, permissions: [] }),
   }),
   command('auth role grant-permission <role> <right> <key> [end]', {
-    about: 'let a role read or write a key, a prefix or a range',
-    args: { right: { about: '', choices: rights }, end },
+    about: 'grant a role read or write access to a key, a prefix or a key range',
+    args: { right: { about: 'type of access to grant', choices: rights }, end },
     options: scopeOptions,
     prepare: (given) => ({ right: given.right, scope: scopeOf(given.key, given.end, given) }),
     run: (given, client, permission) =>
       changeAccess(given, client, { kind: 'roleGrant', role: given.role, permission }),
   }),
   command('auth role revoke-permission <role> <key> [end]', {
-    about: 'take a permission from a role',
+    about: 'revoke a permission from a role',
     args: { end },
     options: scopeOptions,
     prepare: (given) => scopeOf(given.key, given.end, given),
@@ -115,7 +119,7 @@ export const authCommands = [
 
 function scopeOf(typed: string, end: string | undefined, { prefix, fromKey }: Values<typeof scopeOptions>): Scope {
   if ([end, prefix, fromKey].filter((one) => one !== undefined).length > 1)
-    throw new UsageError('give only one of an end, --prefix and --from-key');
+    throw new UsageError('specify only one of a range end, --prefix and --from-key');
   const key = parseKey(typed);
   if (prefix) return { kind: 'prefix', key };
   if (key === '') throw new UsageError('the key is empty. For all keys, add --prefix');
@@ -126,14 +130,14 @@ function scopeOf(typed: string, end: string | undefined, { prefix, fromKey }: Va
 
 async function changeAccess(given: Given<typeof enableOptions>, client: EngineClient, change: AccessChange) {
   if (needsPassword(change) && given.sudoPasswordStdin && !isAtTerminal())
-    throw new UsageError('--sudo-password-stdin has read stdin, so no other password can come from there');
+    throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
   // The hosts must have answered, or the nodes cannot be asked for their clients.
   const { clusterId } = await observedCluster(client, given.cluster);
   const preview = await answered(client, clusterId, () => client.access.preview({ clusterId, change }));
   const { callers, runs } = preview;
   const isTurnedOn = change.kind === 'authEnable' && runs.length > 0;
   const more = callers.map((one) => `  ${verdictNames[one.verdict]}: ${clientName(one.client)}. ${one.reason}`);
-  if (callers.length > 0) more.unshift('Clients of the last hour:');
+  if (callers.length > 0) more.unshift('Clients seen in the last hour:');
   else if (isTurnedOn) more.push('No client is known to have sent requests in the last hour.');
   const refuses = isTurnedOn && callers.some(({ verdict }) => verdict === 'refused' || verdict === 'partlyRefused');
   const yes = (given.yes || runs.length === 0) && (!refuses || given.refuseClients);
@@ -161,12 +165,12 @@ function describe({ isEnabled, users, roles }: AccessState): Lines {
   return paragraphs([
     isEnabled
       ? 'Authentication is on.'
-      : 'Authentication is off: every client with a certificate of the cluster may do everything.',
+      : 'Authentication is off: every client with a certificate for this cluster has full access.',
     table(users, {
       user: (one) => one.name,
-      'logs in by': (one) => loginName(one.hasPassword),
+      'logs in with': (one) => loginName(one.hasPassword),
       roles: (one) => one.roles.join(', '),
     }) ?? 'No users.',
-    roles.length === 0 ? 'No roles.' : grid(['role', 'may'], permissions),
+    roles.length === 0 ? 'No roles.' : grid(['role', 'permissions'], permissions),
   ]);
 }

@@ -36,21 +36,21 @@ import { knownByOption } from './data.ts';
 
 export const generationOption = {
   '--generation <number>': {
-    about: 'use this earlier data, from "synod cluster set-aside"',
+    about: 'use this earlier generation of the data, as listed by "synod cluster set-aside"',
     parse: wholeNumber(1, 1_000_000),
   },
 };
-const toOption = { '--to <file>': required('the file to create; only you can read it') };
+const toOption = { '--to <file>': required('backup file to create, readable only by you') };
 const listOptions = {
-  '--cluster <name>': 'like the argument',
-  '--from <place>': 'those in a URL of S3, in HOST:/FOLDER or in a local folder; needs no cluster',
+  '--cluster <name>': 'list only the backups of this cluster (same as the cluster argument)',
+  '--from <place>': 'list the backups at an S3 URL, in HOST:/DIRECTORY or in a local directory; no cluster is required',
   ...s3Options,
 };
 const configureOptions = {
-  '--keep <ages>': `keep one for each of so many ${KEEP_FORMS} (default: ${showKeep()})`,
-  '--encrypt-to <key>': repeated('a public key of age, or off'),
+  '--keep <ages>': `number of hourly, daily and weekly backups to keep, such as 24h,7d,4w (default: ${showKeep()})`,
+  '--encrypt-to <key>': repeated('encrypt backups with this age public key, or "off" to disable encryption'),
   '--to <store>':
-    'https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, a directory shared by all hosts, or off',
+    'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a directory shared by all hosts, or "off"',
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
@@ -59,11 +59,11 @@ const configureOptions = {
 
 export const backupCommands = [
   command('cluster backup [cluster]', {
-    about: 'save all acknowledged writes to a file on this computer',
+    about: 'save a backup with all acknowledged writes to a file on this computer',
     options: {
       ...toOption,
       '--force': 'replace an existing file',
-      '--encrypt-to <key>': repeated('a public key of age'),
+      '--encrypt-to <key>': repeated('encrypt the backup with this age public key'),
       ...knownByOption,
       ...generationOption,
       ...whyOption,
@@ -80,7 +80,7 @@ export const backupCommands = [
       return withEngine(given, backUp, { isRepeatable: true });
     },
   }),
-  group('backup', 'list and check backups, and set up scheduled ones'),
+  group('backup', 'list and verify backups, and configure scheduled backups'),
   command('backup list [cluster]', {
     about: 'list backups, newest first, and the periods that can be restored',
     options: listOptions,
@@ -89,7 +89,7 @@ export const backupCommands = [
       const found = await findBackups(client, given);
       printResult(given, found, () =>
         found.backups.length === 0
-          ? 'This console knows of no backup.'
+          ? 'No backups are known to this console.'
           : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
       );
       for (const line of found.rehearsals ? describeLastRehearsals(found.rehearsals) : []) note(line);
@@ -97,29 +97,29 @@ export const backupCommands = [
     },
   }),
   command('backup configure <cluster>', {
-    about: 'set retention, encryption and store of scheduled backups, without a restart',
+    about: 'set the retention, encryption and destination of scheduled backups, without a restart',
     options: configureOptions,
-    notes: 'To set how often: synod cluster configure CLUSTER --backup-every 6h',
+    notes: 'To set the backup interval: synod cluster configure CLUSTER --backup-every 6h',
     async run(given, client) {
       const { clusterId, name, backups } = await storedCluster(client, given.cluster);
       const { settings = {} } = backups ?? {};
       const change = await changeOf(given, settings.store);
       if (Object.keys(change).length === 0)
-        throw new UsageError(`give at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
+        throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
       await notePlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
       await finish(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
-      note(`To try it: ${commandLine(['backup', 'test', name])}`);
+      note(`To test the settings: ${commandLine(['backup', 'test', name])}`);
     },
   }),
   command('backup test <cluster>', {
-    about: 'take a scheduled backup now and send it to the store',
+    about: 'run a scheduled backup now and send it to the backup destination',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       await finish(given, client, client.backups.test({ clusterId }));
     },
   }),
   command('backup save <backup>', {
-    about: 'copy a scheduled backup to this computer, as it is',
+    about: 'download an unmodified copy of a scheduled backup to this computer',
     options: { ...toOption, ...s3Options },
     engine: 'reading',
     async run(given, client) {
@@ -130,12 +130,14 @@ export const backupCommands = [
   }),
   command('backup verify [file]', {
     about: 'check one backup, or rehearse a restore from a backup destination',
-    args: { file: 'a backup, or a destination: an S3 URL, HOST:/DIRECTORY or a local directory' },
+    args: {
+      file: 'backup or backup destination to verify; a destination is an S3 URL, HOST:/DIRECTORY or a local directory',
+    },
     options: { '--cluster <cluster>': "rehearse a restore of this cluster's latest recovery point", ...sourceOptions },
     notes: `
 A rehearsal fetches, decrypts and replays the latest recovery point on this computer, and
-compares checksums. It changes no host and keeps no data. Exit code 1: the recovery point
-cannot be restored, files are damaged or missing, or it is far behind the cluster.`,
+compares checksums. It does not change any host or keep any data. The exit code is 1 if the
+recovery point cannot be restored or is far behind the cluster, or if files are damaged or missing.`,
     engine: 'reading',
     prepare({ file, cluster }) {
       if (file !== undefined && cluster !== undefined && !isDestination(file))
@@ -179,7 +181,7 @@ export function describeContent(manifest: BackupContent): string {
 async function findBackups(client: ReadingClient, given: Values<typeof listOptions>) {
   const { cluster, from } = given;
   const login = await s3LoginOf(given);
-  if (from === undefined && login !== undefined) throw new UsageError('a login for S3 needs --from');
+  if (from === undefined && login !== undefined) throw new UsageError('S3 credentials can only be used with --from');
   const fleet = await client.fleet.get();
   const chosen = cluster === undefined || from !== undefined ? null : findCluster(fleet, cluster);
   const asked: Promise<ScheduledBackups>[] =
@@ -228,7 +230,7 @@ function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof f
   ];
   return [
     '',
-    'Any moment of these periods can be restored:',
+    'You can restore to any point in time in these periods:',
     ...rows
       .sort((a, b) => a.atUnixMs - b.atUnixMs)
       .map(({ text }) => text)
@@ -245,7 +247,7 @@ function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeo
   const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
   if ('copies' in backup)
     return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}`;
-  return `${head}  ${path}${backup.isCutOff ? '  (cut off)' : backup.isThere ? '' : '  (no longer there)'}`;
+  return `${head}  ${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
 }
 
 /** Options for S3 that are not given stay as they are, unless the endpoint changes. Throws UsageError. */
@@ -263,7 +265,7 @@ async function changeOf(
     (secretKey ?? sessionToken ?? s3Sse ?? s3SseKmsKeyId) !== undefined || Object.keys(login).length > 0;
   const to = given.to?.replace(/\/+$/, '') ?? (isOfLogin && before?.kind === 's3' ? before.url : undefined);
   if (to === undefined || to === 'off' || to.startsWith('/')) {
-    if (isOfLogin) throw new UsageError('the options for S3 need --to with a URL');
+    if (isOfLogin) throw new UsageError('the S3 options require --to with a URL');
     if (to === undefined) return change;
     return { ...change, store: to === 'off' ? null : parsed(backupStoreSchema, { kind: 'folder', path: to }, '--to') };
   }
@@ -274,6 +276,10 @@ async function changeOf(
     throw new UsageError('S3 needs --s3-access-key and --s3-secret-stdin');
   const sse = s3Sse === 'off' ? undefined : (s3Sse ?? kept?.sse);
   const sseKmsKeyId = s3SseKmsKeyId ?? (sse?.startsWith('aws:kms') ? kept?.sseKmsKeyId : undefined);
-  const store = parsed(backupStoreSchema, { ...kept, ...login, sse, sseKmsKeyId, kind: 's3', url: to }, 'the store');
+  const store = parsed(
+    backupStoreSchema,
+    { ...kept, ...login, sse, sseKmsKeyId, kind: 's3', url: to },
+    'the backup destination',
+  );
   return { ...change, store, ...(secretKey !== undefined && { secretKey }), ...(sessionToken && { sessionToken }) };
 }

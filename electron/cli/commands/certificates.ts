@@ -21,12 +21,15 @@ import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../t
 import { previewedOptions } from './data.ts';
 
 const rotateOptions = {
-  '--clients': "also replace clients' certificates that have more than 30 days left",
-  '--authority': 'replace the CA too; its old certificates are refused afterwards',
-  '--hold': 'with --authority: stop while both CAs are trusted, so that clients can move',
-  '--finish': { about: 'stop trusting the old CA, after clients have moved', conflicts: ['hold'] },
-  '--ca <name>': 'let this intermediate sign the certificates that clients see',
-  '--own-ca': { about: "let the cluster's own CA sign them", conflicts: ['ca'] },
+  '--clients': 'also replace client certificates that are still valid for more than 30 days',
+  '--authority': 'also replace the CA; certificates issued by the old CA are rejected afterwards',
+  '--hold': 'with --authority, pause while both CAs are trusted, so that clients can switch to new certificates',
+  '--finish': {
+    about: 'stop trusting the old CA, after clients have switched to new certificates',
+    conflicts: ['hold'],
+  },
+  '--ca <name>': 'sign the client-facing certificates with this intermediate CA',
+  '--own-ca': { about: "sign the client-facing certificates with the cluster's own CA", conflicts: ['ca'] },
   ...consentOptions('cluster'),
   ...whyOption,
 };
@@ -36,11 +39,12 @@ export const certificateCommands = [
     about: "renew the nodes' certificates and keys, or replace their CA",
     options: rotateOptions,
     notes: `
-Needs no quorum, works after expiry, and skips hosts that do not answer. Only nodes too old
-to reload certificates are restarted. After an interruption, run it again.
+This command does not need a quorum, works with expired certificates, and skips hosts that do
+not respond. A node is restarted only if its release is too old to reload certificates. If the
+command is interrupted, run it again.
 
-An expired CA is replaced. If the CA key is lost, --authority holds as with --hold.
---own-ca, and --ca under another root, need --authority, because clients must move.`,
+An expired CA is replaced. If the CA key is lost, --authority implies --hold. Switching to a
+different root CA with --own-ca or --ca requires --authority, because clients need new files.`,
     prepare({ hold, authority }) {
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
@@ -74,7 +78,7 @@ An expired CA is replaced. If the CA key is lost, --authority holds as with --ho
     },
   }),
   command('auth trust', {
-    about: 'show the intermediate, the client CAs, and issued and revoked certificates',
+    about: 'show the intermediate CA, the client CAs, and the issued and revoked certificates',
     options: clusterOption,
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
@@ -83,42 +87,46 @@ An expired CA is replaced. If the CA key is lost, --authority holds as with --ho
     },
   }),
   command('auth revoke', {
-    about: 'refuse one client certificate, and close its connections',
+    about: 'revoke a client certificate and close its connections',
     options: {
-      '--user <name>': { about: 'the one of this user, or of "operator"', conflicts: ['file'] },
-      '--serial <hex>': { about: 'the one with this number, from "auth trust"', conflicts: ['user'] },
-      '--file <file>': { about: 'the one in this file', conflicts: ['serial'] },
+      '--user <name>': { about: 'revoke the certificate issued to this user, or to "operator"', conflicts: ['file'] },
+      '--serial <hex>': {
+        about: 'revoke the certificate with this serial number, as listed by "auth trust"',
+        conflicts: ['user'],
+      },
+      '--file <file>': { about: 'revoke the certificate in this file', conflicts: ['serial'] },
       ...previewedOptions,
     },
     run: ({ file, serial, user, ...given }, client) =>
       changeTrust(given, client, async (clusterId) => {
         if (file !== undefined) return { kind: 'revokeFile', file: await readCertificateFile(file) };
         if (serial !== undefined) return { kind: 'revokeSerial', serial };
-        if (user === undefined) throw new UsageError('name the certificate with --user, --serial or --file');
+        if (user === undefined) throw new UsageError('specify the certificate with --user, --serial or --file');
         return { kind: 'revokeSerial', serial: onlySerialOf(user, await client.cas.ofCluster({ clusterId })) };
       }),
   }),
-  group('auth client-ca', 'trust further CAs, for clients only'),
+  group('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
   command('auth client-ca add <files...>', {
-    about: 'admit the clients of a CA; of a chain, only the lowest is trusted',
+    about: 'accept client certificates issued by a CA; in a chain, only the CA furthest from the root is trusted',
     options: previewedOptions,
     run: (given, client) =>
       changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),
   }),
   command('auth client-ca remove <fingerprint>', {
-    about: 'refuse the clients of a CA, and close their connections',
-    args: { fingerprint: 'or its beginning, from "auth trust"' },
+    about: 'stop accepting client certificates issued by a CA, and close their connections',
+    args: { fingerprint: 'fingerprint of the CA as listed by "auth trust", or its first characters' },
     options: previewedOptions,
     run: ({ fingerprint, ...given }, client) =>
       changeTrust(given, client, () => ({ kind: 'clientCaRemove', fingerprint })),
   }),
-  group('ca', "the company's intermediates, under which clusters can be created"),
+  group('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
   command('ca import <name> <files...>', {
-    about: 'keep an intermediate, or the answer to a request, under this name',
+    about: 'import an intermediate CA, or the certificate that was issued for a signing request',
     options: passphraseOption,
     notes: `
-The files hold the certificates up to the root, and the key unless "ca request" made it:
-PEM, DER, PKCS #7 (.p7b) or Vault's JSON. The key is kept in the state folder, unencrypted.`,
+The files must contain the certificate chain up to the root, and the private key unless it was
+created by "ca request". The supported formats are PEM, DER, PKCS #7 (.p7b) and Vault's JSON.
+The private key is stored unencrypted in the state directory.`,
     engine: 'anew',
     prepare: async (given) => ({
       name: parseName(given.name),
@@ -133,17 +141,21 @@ PEM, DER, PKCS #7 (.p7b) or Vault's JSON. The key is kept in the state folder, u
       });
       printResult(given, { ca }, () => [
         table([ca], caColumns) ?? [],
-        `To create a cluster under it: ${commandLine(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', ca.name])}`,
-        `For a cluster that exists: ${commandLine(['cluster', 'rotate-certificates', 'NAME', '--ca', ca.name])}`,
+        `To create a cluster with this CA: ${commandLine(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', ca.name])}`,
+        `To use it for an existing cluster: ${commandLine(['cluster', 'rotate-certificates', 'NAME', '--ca', ca.name])}`,
       ]);
     },
   }),
   command('ca request <name>', {
-    about: "make a key that stays here, and a request for the company's CA to sign",
+    about: "create a certificate signing request for your company's CA; the private key stays on this computer",
     options: {
       ...outOption,
-      '--subject <name>': 'such as "O=Example, CN=Orders CA" (default: "CN=Synod NAME")',
-      '--key-type <type>': { about: 'P-256, or RSA with 3072 bits', choices: keyTypes, default: 'ec' },
+      '--subject <name>': 'certificate subject, such as "O=Example, CN=Orders CA" (default: "CN=Synod NAME")',
+      '--key-type <type>': {
+        about: 'type of the private key: EC P-256 or 3072-bit RSA',
+        choices: keyTypes,
+        default: 'ec',
+      },
     },
     engine: 'anew',
     prepare: (given) => parseName(given.name),
@@ -151,26 +163,26 @@ PEM, DER, PKCS #7 (.p7b) or Vault's JSON. The key is kept in the state folder, u
       await writeNew(out, async () => (await client.cas.request({ name, subject, keyType })).request);
       printResult(given, { name, path: localPath(out) }, () => [
         `Have ${out} signed as a subordinate CA.`,
-        `Then import the answer with all certificates up to the root: ${commandLine(['ca', 'import', name, 'FILES'])}`,
+        `Then import the signed certificate with its chain up to the root: ${commandLine(['ca', 'import', name, 'FILES'])}`,
       ]);
     },
   }),
   command('ca list', {
-    about: 'list intermediates and unanswered requests',
+    about: 'list intermediate CAs and pending signing requests',
     engine: 'reading',
     async run(given, client) {
       const cas = await client.cas.list();
-      printResult(given, { cas }, () => table(cas, caColumns) ?? 'No intermediates.');
+      printResult(given, { cas }, () => table(cas, caColumns) ?? 'No intermediate CAs.');
     },
   }),
   command('ca remove <name>', {
-    about: 'delete an intermediate with its key; its clusters keep their copy',
+    about: 'delete an intermediate CA and its key; clusters that use the CA keep their own copy',
     options: consentOptions('name'),
     prepare: (given) => parseName(given.name),
     async run(given, client, name) {
       if ((await client.cas.list()).some((one) => one.name === name)) {
         refuseOtherName(given, name);
-        await agree(given, { what: `This deletes the key of the intermediate ${name}.`, names: [name] });
+        await agree(given, { what: `This deletes the key of the intermediate CA ${name}.`, names: [name] });
       }
       await client.cas.remove({ name });
       printResult(given, { name }, () => `${name} was removed.`);
@@ -187,15 +199,15 @@ async function agreeToRotation(
 ): Promise<void> {
   const { name, clusterId, nodes, keys } = cluster;
   refuseOtherName(given, name);
-  const refused = 'Clients that still have files of the old CA are refused afterwards.';
+  const refused = 'Clients that still use certificate files from the old CA will be refused.';
   if (isLost) {
-    const clients = given.finish ? refused : 'Clients keep working with the files that they have.';
-    const what = `The CA key of ${name} is not on this console. This puts a new CA in place, and other consoles must take the cluster over again. ${clients}`;
+    const clients = given.finish ? refused : 'Clients keep working with their current certificate files.';
+    const what = `The CA key of ${name} is not on this console. This installs a new CA, and other consoles must adopt the cluster again. ${clients}`;
     return agree(given, { what, names: [name] });
   }
   if (given.finish && keys?.replacement) return agree(given, { what: refused });
   if (keys?.replacement === 'paused' && !given.hold)
-    return agree(given, { what: `This ends the pause of ${name}'s new CA. ${refused}`, way: 'warning' });
+    return agree(given, { what: `This resumes the paused CA replacement of ${name}. ${refused}`, way: 'warning' });
   if (given.yes || nodes.length > 2) return;
   const observed = await observedCluster(client, clusterId);
   if (observed.nodes.some(({ sample }) => sample !== null && sample.certificates === undefined))
@@ -217,10 +229,12 @@ function onlySerialOf(user: string, { issued }: ClusterTrust): string {
   const own = issued.filter(({ name }) => name === user);
   const [one, ...others] = own;
   if (one === undefined)
-    throw new UsageError(`this console knows no valid certificate of ${user}. Name it with --file or --serial`);
+    throw new UsageError(
+      `this console has no record of a valid certificate for ${user}. Specify the certificate with --file or --serial`,
+    );
   if (others.length === 0) return one.serial;
   throw new UsageError(
-    `${user} has ${own.length} valid certificates. Name one:`,
+    `${user} has ${own.length} valid certificates. Specify one of them:`,
     own.map(
       ({ serial, untilUnixMs, isLatest }) =>
         `--serial ${serial} (until ${utcDay(untilUnixMs)}${isLatest ? ', the latest' : ''})`,
@@ -234,16 +248,16 @@ const SHOWN_FINGERPRINT = 23;
 function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Lines {
   return paragraphs([
     ca === null
-      ? "The cluster's own CA signs the certificates that nodes show to clients."
+      ? "The cluster's own CA signs the certificates that nodes present to clients."
       : [
-          `The intermediate ${ca.subject}${ca.name === null ? '' : ` (${ca.name})`} signs the certificates that nodes show to clients, until ${utcDay(ca.untilUnixMs)}.`,
+          `The intermediate CA ${ca.subject}${ca.name === null ? '' : ` (${ca.name})`} signs the certificates that nodes present to clients, until ${utcDay(ca.untilUnixMs)}.`,
           `Its root is ${ca.root}.${ca.hasKey ? '' : ' Its key is not on this console.'}`,
         ],
     table(clientCas, {
       'client CA': (one) => one.subject,
       until: (one) => utcDay(one.untilUnixMs),
       fingerprint: (one) => one.fingerprint.slice(0, SHOWN_FINGERPRINT),
-    }) ?? 'No further CAs for clients.',
+    }) ?? 'No additional client CAs.',
     table(issued, {
       'issued for': (one) => one.name,
       until: (one) => utcDay(one.untilUnixMs),
@@ -254,7 +268,7 @@ function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Lines 
       revoked: (one) => one.name ?? null,
       on: (one) => utcDay(one.atUnixMs),
       serial: (one) => one.serial,
-    }) ?? 'Nothing is revoked.',
+    }) ?? 'No revoked certificates.',
   ]);
 }
 
@@ -275,7 +289,7 @@ async function writeNew(name: string, make: () => Promise<string>): Promise<void
 
 const caColumns: Columns<KeptCa> = {
   name: (one) => one.name,
-  subject: ({ signed }) => signed?.subject ?? 'waits for its certificate',
+  subject: ({ signed }) => signed?.subject ?? 'waiting for its certificate',
   root: ({ signed }) => signed?.root ?? '',
   until: ({ signed }) => (signed === null ? '' : utcDay(signed.untilUnixMs)),
 };

@@ -30,14 +30,14 @@ import { agree, checkRefusals } from '../consent.ts';
 import { follow, printOutcome } from '../follow.ts';
 
 export const clientsCommand = command('clients', {
-  about: 'show what clients send and hold, their errors, and prefixes',
+  about: "show each client's requests, resource usage and errors, and the key prefixes in use",
   options: {
     ...clusterOption,
-    '--node <node>': 'only requests to this node',
-    '--from <time>': 'start: how long ago (15m), or a time (default: the last minute)',
-    '--to <time>': 'end (default: now)',
-    '--by <figure>': { about: 'sort by this', choices: rankingNames, default: 'calls' },
-    '--count <n>': { about: 'rows of each list', parse: wholeNumber(1, LISTED_ROWS), default: 10 },
+    '--node <node>': 'count only requests to this node',
+    '--from <time>': 'start of the period, as a relative time (15m) or an absolute time (default: one minute ago)',
+    '--to <time>': 'end of the period (default: now)',
+    '--by <figure>': { about: 'metric to sort by', choices: rankingNames, default: 'calls' },
+    '--count <n>': { about: 'maximum number of rows in each table', parse: wholeNumber(1, LISTED_ROWS), default: 10 },
   },
   prepare({ from, to }) {
     if (from === undefined && to !== undefined) throw new UsageError('--to needs --from');
@@ -68,12 +68,12 @@ export const clientsCommand = command('clients', {
 });
 
 export const clientLimitCommand = command('clients limit <client>', {
-  about: "limit a client's request rate for some time, or block it",
-  args: { client: 'a user, a certificate name, an address, or "NAME at ADDRESS"' },
+  about: "temporarily limit a client's request rate, or block the client",
+  args: { client: 'client to limit: a user, a certificate name, an address, or "NAME at ADDRESS"' },
   options: {
     ...clusterOption,
     '--rate <n>': {
-      about: 'requests per second at all nodes together; 0 blocks the client and cancels its watches',
+      about: 'maximum requests per second across all nodes; 0 blocks the client and cancels its watches',
       parse: wholeNumber(0, MAX_LIMIT_RATE),
     },
     '--ttl <duration>': {
@@ -87,11 +87,14 @@ export const clientLimitCommand = command('clients limit <client>', {
   prepare(given) {
     // The options of "clients" are accepted after this word too.
     const foreign = ['node', 'from', 'to'].find((name) => name in given);
-    if (foreign) throw new UsageError(`a limit takes no --${foreign}: it applies at all nodes, from now on`);
+    if (foreign)
+      throw new UsageError(
+        `--${foreign} cannot be used with a limit, which applies to all nodes and starts immediately`,
+      );
     const { rate, ttl: durationMs, off } = given;
     const client = parsed(clientSelectorSchema, given.client.trim(), 'client');
     if (off) return { kind: 'clientUnlimit', client } as const;
-    if (rate === undefined || durationMs === undefined) throw new UsageError('give --rate and --ttl, or --off');
+    if (rate === undefined || durationMs === undefined) throw new UsageError('specify --rate and --ttl, or --off');
     return { kind: 'clientLimit', client, rate, durationMs } as const;
   },
   async run(given, client, order) {
@@ -112,7 +115,8 @@ function heading({ fromUnixMs, toUnixMs, countedBy, clients }: TrafficReport, is
     ? `in the last ${formatDuration(roughly(toUnixMs - fromUnixMs))}`
     : `from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
   if (clients.length === 0) return `No requests to ${listed(countedBy, 'or')} ${when}.`;
-  const rule = 'The flight records keep the first three of each list for every five seconds. Holdings are peaks.';
+  const rule =
+    'The flight records keep the top three entries of each list for every five-second interval. Resources held by clients are shown as peak values.';
   return [`Requests to ${listed(countedBy)} ${when}.`, isLive ? [] : rule];
 }
 
@@ -121,9 +125,9 @@ function section({ title, headers, rows }: ClientTable): Lines[] {
 }
 
 function nothingKnown({ notKnown }: TrafficReport, isLive: boolean): CommandFailure {
-  const message = ['No node could tell who sent it requests.', ...notKnown].join(' ');
+  const message = ['No node could report which clients sent it requests.', ...notKnown].join(' ');
   const nextStep = isLive
-    ? 'The flight records have the requests to nodes that are stopped: add --from 15m.'
-    : 'Choose a later period, or leave out --from for the last minute.';
+    ? 'To read the requests to stopped nodes from their flight records, add --from 15m.'
+    : 'Choose a later period, or omit --from to see the last minute.';
   return new CommandFailure({ kind: 'failed', message, nextStep });
 }

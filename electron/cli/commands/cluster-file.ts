@@ -30,22 +30,22 @@ import { confirm } from '../terminal.ts';
 import { readText } from '../text-input.ts';
 import { checkPlan, describeFilePlan, noteOnlyKeys } from './plan-text.ts';
 
-export const fileOption = { '--file <file>': 'the desired state, as a cluster file; "-" reads stdin' };
+export const fileOption = { '--file <file>': 'cluster file that describes the desired state, or "-" for stdin' };
 export const applyOptions = {
   ...fileOption,
-  '--confirm <nodes>': commaList('the nodes that --file deletes, for which --yes is not enough'),
-  '--plan <hash>': 'apply exactly this plan; refused if anything has changed since',
+  '--confirm <nodes>': commaList('allow --file to delete these nodes (--yes alone does not allow deletions)'),
+  '--plan <hash>': 'apply exactly the plan with this hash; refuse if anything has changed since it was created',
   ...yesOption,
   ...whyOption,
 };
 type FileOptions = Given<typeof applyOptions> & { readonly file: string; readonly cluster?: string };
 
 export const clusterFileCommand = command('cluster file [cluster]', {
-  about: 'print the cluster as a YAML file without secrets, for plan and apply',
-  options: { '--schema': "print the file's JSON schema instead" },
+  about: 'print the cluster configuration as YAML, without secrets, for "cluster plan" and "cluster apply"',
+  options: { '--schema': 'print the JSON schema for cluster files' },
   engine: 'none',
   run(given) {
-    if (given.schema && given.cluster !== undefined) throw new UsageError('give either a cluster or --schema');
+    if (given.schema && given.cluster !== undefined) throw new UsageError('specify either a cluster or --schema');
     const schema = given.schema && clusterFileJsonSchema();
     if (schema) return printResult(given, { schema }, () => linesOf(JSON.stringify(schema, null, 2)));
     return withEngine(given, async (client) => {
@@ -126,12 +126,12 @@ async function planOf(client: ReadingClient, file: GivenFile, { cluster: name }:
 function refuseOtherPlan({ hash, name }: FilePlan, given: FileOptions): void {
   if (given.plan === undefined) return;
   if (given.plan.length < 4)
-    throw new UsageError('--plan: give the hash of the plan, or at least its first 4 characters');
+    throw new UsageError('--plan: specify the hash of the plan, or at least its first 4 characters');
   if (hash?.startsWith(given.plan)) return;
   throw new CommandFailure({
     step: 'plan',
     kind: 'stalePlan',
-    message: `${name} or its file has changed since the plan ${given.plan}. Nothing was changed on any host.`,
+    message: `${name} or its cluster file has changed since plan ${given.plan} was created. Nothing was changed on any host.`,
     nextStep: `Plan it again: ${commandLine(['cluster', 'plan', '--file', given.file])}`,
   });
 }
@@ -176,7 +176,7 @@ async function askAbout(client: EngineClient, host: HostView, waiting: readonly 
     nextStep: [
       'Compare them on the hosts (ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub):',
       ...keys,
-      `If they match, write each into its host's entry, as "fingerprint" or for a jump host in "via-fingerprints".`,
+      `If they match, add each fingerprint to its host's entry: as "fingerprint", or in "via-fingerprints" for a jump host.`,
     ].join('\n'),
   });
 }

@@ -14,7 +14,9 @@ import { consentOptions, whyOption, yesOption } from '../options.ts';
 export const clusterCommands = [
   command('cluster access [cluster]', {
     about: 'show endpoints and certificate files for etcd clients',
-    options: { '--user <name>': 'issue a certificate that acts as this user once authentication is on' },
+    options: {
+      '--user <name>': 'issue a client certificate that authenticates as this user when authentication is enabled',
+    },
     async run({ user, ...given }, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
       const access = await client.clusters.access({ clusterId, user });
@@ -30,7 +32,7 @@ export const clusterCommands = [
     },
   }),
   command('cluster restart <cluster>', {
-    about: 'restart all nodes one by one, the leader last',
+    about: 'restart all nodes one at a time, ending with the leader',
     options: { ...yesOption, ...whyOption },
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
@@ -41,24 +43,24 @@ export const clusterCommands = [
     },
   }),
   command('cluster unwatch <cluster>', {
-    about: 'stop watching the paths to client ports that are broken now, until they work again',
+    about: 'stop monitoring the currently failing network paths to client ports until they work again',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
       printResult(given, { paths }, () =>
-        paths.length === 0 ? 'No path to a client port is broken.' : paths.map((path) => `Not watched: ${path}.`),
+        paths.length === 0 ? 'No path to a client port is broken.' : paths.map((path) => `Not monitored: ${path}.`),
       );
     },
   }),
   command('cluster disarm <cluster>', {
-    about: 'end the alarms that clients activated; other alarms end with their cause',
+    about: 'disarm the alarms that clients activated; other alarms clear when their cause is resolved',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));
     },
   }),
   command('cluster stop-operation <cluster>', {
-    about: 'stop the running operation at a point from which it can continue',
+    about: 'stop the running operation at a point from which it can be resumed',
     async run(given, client) {
       const fleet = await client.fleet.get();
       const { clusterId, name } = findCluster(fleet, given.cluster);
@@ -70,15 +72,17 @@ export const clusterCommands = [
     },
   }),
   command('cluster abandon <cluster>', {
-    about: 'give up an unfinished change; stop a running one first',
+    about: 'abandon an unfinished change; if the change is still running, you must stop it first',
     options: consentOptions('cluster'),
     notes: `
-A joining node is given up, half a move ends where the data is whole, and settings go back
-to those last applied. If nothing else is unfinished, a replacement of certificates is
-given up. The hosts change with the next "cluster apply".
+Abandoning cancels the addition of a node that is still joining. A partly moved node keeps the
+directory that has its complete data. Settings revert to the values that were last applied.
+A certificate rotation is abandoned only if no other change is unfinished. The hosts are
+updated by the next "cluster apply".
 
-A destroy can be abandoned until it has deleted something, and a restore or recovery until
-its nodes have served. The nodes then start at once with the data from before.`,
+You can abandon "cluster destroy" as long as it has not deleted anything, and a restore or
+recovery as long as its nodes have not served clients. The nodes then start immediately with
+their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);
       refuseOtherName(given, name);
@@ -90,7 +94,7 @@ its nodes have served. The nodes then start at once with the data from before.`,
     },
   }),
   command('cluster destroy <cluster>', {
-    about: 'delete all nodes with their data',
+    about: 'delete all nodes of a cluster and their data',
     options: consentOptions('cluster'),
     async run({ cluster: name, ...given }, client) {
       const { clusterId, backups } = await storedCluster(client, name);

@@ -13,21 +13,24 @@ import { joinByComma, milliseconds } from '../options.ts';
 import { secretFromStdin } from '../text-input.ts';
 
 const proxyOptions = {
-  '--proxy <url>': 'the HTTP proxy for alerts and S3, or off; applies at once',
-  '--proxy-except <hosts>': { about: `reach these directly: ${EXCEPTION_FORMS}; or off`, parse: joinByComma },
-  '--proxy-user <name>': 'log in at the proxy as this user, or off',
-  '--proxy-password-stdin': "read that user's password from stdin",
+  '--proxy <url>': 'HTTP proxy for alerts and S3, or "off"; takes effect immediately',
+  '--proxy-except <hosts>': {
+    about: `bypass the proxy for these ${EXCEPTION_FORMS}; "off" clears the list`,
+    parse: joinByComma,
+  },
+  '--proxy-user <name>': 'user name for proxy authentication, or "off" for no authentication',
+  '--proxy-password-stdin': 'read the proxy password from stdin',
 };
 
 export const configureCommand = command('cluster configure <cluster>', {
-  about: 'change timeouts and settings; "cluster apply" brings them to the nodes',
+  about: 'change timeouts and settings; run "cluster apply" afterwards to update the nodes',
   options: {
     '--heartbeat <ms>': {
-      about: 'how often the leader contacts the others',
+      about: 'interval at which the leader sends heartbeats to the other nodes',
       parse: milliseconds(timeoutBounds.heartbeatMs),
     },
     '--election-timeout <ms>': {
-      about: 'how long the leader may be silent before an election',
+      about: 'how long nodes wait without hearing from the leader before they start an election',
       parse: milliseconds(timeoutBounds.electionTimeoutMs),
     },
     ...settingOptions,
@@ -38,7 +41,7 @@ export const configureCommand = command('cluster configure <cluster>', {
     const { clusterId, lastApplied } = found;
     if (flags.length === 0)
       throw new UsageError(
-        `give at least one option. ${name} has ${describeSettings((lastApplied ?? found).settings)}${lastApplied ? `; not yet applied: ${notAppliedOf(found).join(', ')}` : ''}`,
+        `specify at least one option. ${name} has ${describeSettings((lastApplied ?? found).settings)}${lastApplied ? `; not yet applied: ${notAppliedOf(found).join(', ')}` : ''}`,
       );
     const isOfProxy = (flag: string) => flag.startsWith('--proxy');
     if (flags.every(isOfProxy)) {
@@ -48,7 +51,7 @@ export const configureCommand = command('cluster configure <cluster>', {
     }
     if (flags.some(isOfProxy))
       throw new UsageError(
-        'the proxy changes at once, and other settings with the next apply: give them in two commands',
+        'proxy settings take effect immediately, but other settings require "cluster apply". Change them in two separate commands',
       );
     const chosen = await client.clusters.configure({
       clusterId,
@@ -69,15 +72,14 @@ async function proxyIn(
 ): Promise<NewProxy | null> {
   const { proxy: url = present?.url, proxyExcept, proxyUser, proxyPasswordStdin } = given;
   if (url === 'off' && (proxyExcept ?? proxyUser ?? proxyPasswordStdin) === undefined) return null;
-  if (url === undefined || url === 'off') throw new UsageError('the other options for a proxy need --proxy URL');
-  if (url.includes('@')) throw new UsageError('--proxy: give the login with --proxy-user and --proxy-password-stdin');
+  if (url === undefined || url === 'off') throw new UsageError('the other proxy options require --proxy URL');
+  if (url.includes('@'))
+    throw new UsageError('--proxy: specify the credentials with --proxy-user and --proxy-password-stdin');
   const user = proxyUser === 'off' ? undefined : (proxyUser ?? present?.user);
   const isKnown = URL.parse(url)?.origin === present?.url && user === present?.user;
   if (user !== undefined && !isKnown && !proxyPasswordStdin)
-    throw new UsageError('a new proxy or user needs --proxy-password-stdin, or --proxy-user off for no login');
-  const password = proxyPasswordStdin
-    ? await secretFromStdin('--proxy-password-stdin', "The proxy's password: ")
-    : undefined;
+    throw new UsageError('a new proxy or user needs --proxy-password-stdin, or --proxy-user off for no authentication');
+  const password = proxyPasswordStdin ? await secretFromStdin('--proxy-password-stdin', 'Proxy password: ') : undefined;
   const except = proxyExcept === undefined ? present?.except : exceptionsIn(proxyExcept === 'off' ? '' : proxyExcept);
   const parsed = newProxySchema.safeParse({ url, user, password, except });
   if (parsed.success) return parsed.data;

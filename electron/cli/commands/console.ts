@@ -14,7 +14,7 @@ export const consoleCommands = [
     options: {
       '--nodes <n>': { about: 'number of hosts and nodes', parse: wholeNumber(1, 9), default: 3 },
       '--headless': "print the console's address instead of opening a window",
-      '--once': 'test failover, kill and partition, check every write, then remove everything',
+      '--once': 'test a failover, a killed node and a network partition, verify every write, then clean up and exit',
       '--json': 'print one JSON object on stdout',
     },
     engine: 'none',
@@ -27,20 +27,24 @@ export const consoleCommands = [
   command('serve', {
     about: 'run the console and print its address, for a browser on this computer',
     options: {
-      '--port <port>': { about: 'port on 127.0.0.1; 0 selects a free one', parse: wholeNumber(0, 65535), default: 0 },
+      '--port <port>': {
+        about: 'port to listen on at 127.0.0.1; 0 selects a free port',
+        parse: wholeNumber(0, 65535),
+        default: 0,
+      },
     },
     engine: 'none',
     run: async (given) => (await import('../console.ts')).serveUntilInterrupted(given, given.port),
   }),
   command('start', {
     about: 'open the console',
-    options: { '--browser': 'in a browser window instead of the desktop application' },
+    options: { '--browser': 'open the console in a browser window instead of the desktop application' },
     engine: 'none',
     run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
   }),
-  group('lab', 'manage SSH hosts on this computer, to try things out'),
+  group('lab', 'manage a lab of test SSH hosts on this computer'),
   command('lab up', {
-    about: 'start the hosts and add them to the fleet',
+    about: 'start the lab hosts and add them to the fleet',
     options: { '--hosts <n>': { about: 'number of hosts', parse: wholeNumber(1, 9), default: 3 } },
     engine: 'anew',
     async run(given, client) {
@@ -51,10 +55,10 @@ export const consoleCommands = [
       await printLab(given, client);
     },
   }),
-  command('lab status', { about: 'show the hosts and leftover files', engine: 'anew', run: printLab }),
+  command('lab status', { about: 'show the lab hosts and any leftover files', engine: 'anew', run: printLab }),
   command('lab down', {
-    about: 'delete the hosts with all nodes and data',
-    options: { ...yesOption, '--confirm <word>': 'like --yes, but only if this is "lab"' },
+    about: 'delete the lab hosts with all their nodes and data',
+    options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
     engine: 'anew',
     prepare: (given) => refuseOtherName(given, 'lab'),
     async run(given, client) {
@@ -79,6 +83,6 @@ async function printLab(given: GlobalOptions, client: EngineClient): Promise<voi
       state: (one) => (one.running ? 'running' : 'stopped'),
     }) ?? ['No lab on this computer.', residue.map((left) => `leftover: ${left}`)],
     // Not in the table, because paths are too long.
-    ...new Set(hosts.map(({ home }) => `Home folders: ${dirname(home)}`)),
+    ...new Set(hosts.map(({ home }) => `Home directories: ${dirname(home)}`)),
   ]);
 }

@@ -167,8 +167,8 @@ it('says how to go on with an undo that is stopped, and how to take it back', as
   const stopped = await failureOf('kv undo --revision 3 --yes');
   expect([stopped?.kind, valueNow()]).toEqual(['interrupted', 'good']);
   beforeAnswer = () => {};
-  expect(await failureOf(`${commandAfter('To go on', stopped?.nextStep)} --json`)).toBeNull();
-  const back = commandAfter('To take back what it has written', stopped?.nextStep);
+  expect(await failureOf(`${commandAfter('To continue', stopped?.nextStep)} --json`)).toBeNull();
+  const back = commandAfter('To revert the partial undo', stopped?.nextStep);
   expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ undoCommand: expect.stringContaining(back) as string }]);
   expect([await failureOf(`${back} --yes`), valueNow()]).toEqual([null, 'bad']);
 });

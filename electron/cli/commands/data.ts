@@ -17,16 +17,16 @@ import { clusterOption, timeOf, whyOption, yesOption } from '../options.ts';
 import { waysOut } from '../stopped.ts';
 
 export const knownByOption = {
-  '--as-known-by <node>': 'read from this node only; needs no majority, but the last changes may be missing',
+  '--as-known-by <node>': 'read from this node only; works without a quorum, but the latest changes may be missing',
 };
 export const readNowOptions = { ...clusterOption, ...knownByOption };
 export const identityOption = {
-  '--identity <file>': "age's secret key, for compacted history in an encrypted archive",
+  '--identity <file>': 'age secret key file, for reading compacted history from an encrypted log archive',
 };
 export const readOptions = {
   ...readNowOptions,
   '--revision <number>': 'read at an earlier revision',
-  '--at <time>': 'read at an earlier time: how long ago (15m), a time (14:02), or a date and time',
+  '--at <time>': 'read at an earlier point in time: a relative time (15m), a time of day (14:02), or a date and time',
   ...identityOption,
 };
 /** For a change that is shown first. */
@@ -40,7 +40,7 @@ export async function whereOf(client: EngineClient, given: Values<typeof readOpt
   const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
   const source = { clusterId: cluster.clusterId, asKnownBy, archive: await archiveAccess(given) };
   if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
-  if (given.revision !== undefined) throw new UsageError('give either --at or --revision');
+  if (given.revision !== undefined) throw new UsageError('specify either --at or --revision');
   const moment = { ...source, atUnixMs: timeOf('--at', given.at) };
   const { revision } = await read(client, source.clusterId, () => client.kv.revisionAt(moment));
   return { ...source, revision };
@@ -99,7 +99,7 @@ export function parseKey(text: string): string {
 export function parseRevision(text: string | undefined): number | null {
   if (text === undefined) return null;
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new UsageError(`"${text}" is not a revision. "synod kv get" prints the number`);
+  throw new UsageError(`"${text}" is not a revision. "synod kv get" prints the revision of a key`);
 }
 
 /** `read` for a command that has --as-known-by, otherwise `answered`. */
@@ -127,7 +127,7 @@ export async function read<T>(client: EngineClient, clusterId: string, ask: () =
     const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
     if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
-    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be old: ${again({ '--as-known-by': alone })}`;
+    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be stale: ${again({ '--as-known-by': alone })}`;
     throw new CommandFailure({ ...failure, nextStep });
   }
 }

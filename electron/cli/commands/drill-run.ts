@@ -30,25 +30,30 @@ import { grid } from '../table.ts';
 import { readText } from '../text-input.ts';
 import { describeCommands, describeOutlook, describeReport, writeJunit, writePage } from './drill-text.ts';
 
-export const drillArgument = { drill: 'a file, "-" for stdin, a name from "drill list", or the id of a run' };
+export const drillArgument = {
+  drill: 'a drill file, "-" for stdin, a name from "drill list", or the ID of an earlier run',
+};
 export const drillOptions = {
   ...clusterOption,
-  '--seed <number>': { about: 'the same seed gives the same targets and times', parse: wholeNumber(0, MAX_SEED) },
+  '--seed <number>': {
+    about: 'random seed; the same seed selects the same targets and timing',
+    parse: wholeNumber(0, MAX_SEED),
+  },
 };
 export const repeatOption = {
   '--repeat <times>': {
-    about: 'runs, each with the next seed, until one does not pass',
+    about: 'number of runs, with consecutive seeds; stops at the first run that does not pass',
     parse: wholeNumber(1, MAX_REPEATS),
   },
 };
 export const runOptions = {
   ...drillOptions,
   ...repeatOption,
-  '--report <file>': 'write HTML about the first run that does not pass, or else the last',
-  '--junit <file>': 'write all runs as JUnit XML',
-  '--allow-commands': "run the drill's own commands without asking; --yes does not allow them",
+  '--report <file>': 'write an HTML report of the first run that does not pass, or of the last run if all pass',
+  '--junit <file>': 'write the results of all runs to this file as JUnit XML',
+  '--allow-commands': 'run the shell commands in the drill file without confirmation (not implied by --yes)',
   ...consentOptions('cluster'),
-  '--yes': 'run without asking, even if writes stop or a node is deleted',
+  '--yes': 'skip the confirmation prompt, even if the drill stops writes or deletes a node',
   ...whyOption,
 };
 type RunOptions = Given<typeof runOptions>;
@@ -68,7 +73,7 @@ export async function findDrill(
     return { text, source: given, seed };
   }
   throw new UsageError(
-    `there is no file and no drill "${given}". There are: ${drills.map(({ name }) => name).join(', ')}`,
+    `there is no file or drill named "${given}". Available drills: ${drills.map(({ name }) => name).join(', ')}`,
   );
 }
 
@@ -86,7 +91,7 @@ interface Turn {
   error?: Failure;
 }
 
-const UNFINISHED = 'No result: the command ended before this drill did.';
+const UNFINISHED = 'No result: the command exited before this drill finished.';
 
 export async function runDrills(client: EngineClient, given: string[], options: RunOptions): Promise<void> {
   const turns = given.map((source): Turn => ({ source, reports: [], missing: UNFINISHED }));
@@ -126,7 +131,8 @@ function save(turns: readonly Turn[], { junit }: RunOptions): void {
 }
 
 async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillOrder[]> {
-  if (given.filter((one) => one === '-').length > 1) throw new UsageError('standard input holds only one drill');
+  if (given.filter((one) => one === '-').length > 1)
+    throw new UsageError('only one drill can be read from standard input');
   const files = await Promise.all(given.map((one) => seeded(client, one, options)));
   const { clusterId, name } = await observedCluster(client, options.cluster);
   refuseOtherName(options, name);

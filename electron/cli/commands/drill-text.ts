@@ -24,8 +24,8 @@ export function describePreview(preview: DrillPreview): Lines {
     ...indented(preview.aborts),
     describeCommands(preview),
     ...preview.warnings.map((one) => `Note: ${one}`),
-    ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `It needs confirmation. ${one}` : [])),
-    ...preview.refusals.map((one) => `It cannot run now. ${one}`),
+    ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `The drill needs confirmation. ${one}` : [])),
+    ...preview.refusals.map((one) => `The drill cannot run now. ${one}`),
     ...hintsFor(preview),
   ];
 }
@@ -40,7 +40,7 @@ export function describeCommands({ name, commands = [], stepCommands = [] }: Dri
   return [
     ...(stepCommands.length > 0 ? [`The steps of ${name} run these commands. Synod cannot tell what they do:`] : []),
     ...stepCommands.flatMap(({ on, run, undo }) => labelled(`  on ${on}: `, run).concat(labelled('    undo: ', undo))),
-    ...(commands.length > 0 ? [`The probes of ${name} run these commands again and again:`] : []),
+    ...(commands.length > 0 ? [`The probes of ${name} run these commands repeatedly:`] : []),
     ...commands.flatMap(({ host, command }) => labelled(`  on ${host ?? 'this computer'}: `, command)),
   ];
 }
@@ -105,7 +105,7 @@ export function writeJunit(given: string | undefined, runs: readonly (DrillRepor
   } catch (error) {
     throw cannotWrite(
       `Cannot write JUnit XML to ${path}: ${(error as Error).message}`,
-      'Give --junit a file that you can write, and whose name ends with .xml.',
+      'For --junit, specify a writable file whose name ends with .xml.',
     );
   }
 }

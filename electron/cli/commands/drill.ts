@@ -21,9 +21,9 @@ import {
 const SIMULATED_NODES = 5;
 
 export const drillCommands = [
-  group('drill', 'inject faults while test clients work, and check the results'),
+  group('drill', 'run chaos tests that inject faults under client load and check the results'),
   command('drill list', {
-    about: 'list the saved drills and those that come with Synod',
+    about: 'list saved and built-in drills',
     engine: 'reading',
     async run(given, client) {
       const drills = await client.drills.list();
@@ -32,7 +32,7 @@ export const drillCommands = [
     },
   }),
   command('drill show <drill>', {
-    about: "print a drill's YAML file, as a template for your own",
+    about: "print a drill's YAML file, which you can use as a template",
     args: drillArgument,
     engine: 'reading',
     async run({ drill: name, json }, client) {
@@ -42,7 +42,7 @@ export const drillCommands = [
     },
   }),
   command('drill save <drill>', {
-    about: 'save a drill under the name in its file',
+    about: 'save a drill in this console, under the name defined in its file',
     args: drillArgument,
     options: { '--replace': 'overwrite a saved drill' },
     engine: 'anew',
@@ -53,7 +53,7 @@ export const drillCommands = [
     },
   }),
   command('drill delete <name>', {
-    about: 'delete a saved drill; its reports stay',
+    about: 'delete a saved drill but keep its reports',
     async run(given, client) {
       const drill = await client.drills.delete({ name: given.name });
       const file = drill.text.trimEnd().split(/\r?\n/);
@@ -72,7 +72,7 @@ export const drillCommands = [
     },
   }),
   command('drill run <drill> [more...]', {
-    about: 'run drills one after the other; exit code 0 only if all pass',
+    about: 'run one or more drills in sequence; exit with code 0 only if all pass',
     args: drillArgument,
     options: runOptions,
     run: (given, client) => runDrills(client, [given.drill, ...given.more], given),
@@ -84,7 +84,7 @@ export const drillCommands = [
       ...drillOptions,
       ...repeatOption,
       '--nodes <count>': {
-        about: `simulate this many nodes instead; ${SIMULATED_NODES} if there is no cluster`,
+        about: `simulate this many nodes instead of an existing cluster (default without a cluster: ${SIMULATED_NODES})`,
         parse: wholeNumber(1, MAX_SIMULATED_NODES),
         conflicts: ['cluster'],
       },
@@ -100,7 +100,7 @@ export const drillCommands = [
       for (let done = 0; ; done++) {
         const seed = seedAfter(file.seed, done);
         if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
-        const prediction = await waitingFor('the simulator', client.drills.simulate({ ...file, seed, on }));
+        const prediction = await waitingFor('running the simulator', client.drills.simulate({ ...file, seed, on }));
         const ok = prediction.verdict === 'pass';
         if (!ok || done + 1 === repeat)
           return printResult(given, { ok, seed, prediction }, () => describePrediction(prediction, seed));
@@ -108,12 +108,12 @@ export const drillCommands = [
     },
   }),
   command('drill report [operation]', {
-    about: 'show the report of the run with this id, or list all runs',
+    about: 'show the report of a drill run, or list all runs if no ID is specified',
     options: {
-      '--cluster <cluster>': 'only runs on this cluster',
-      '--drill <name>': 'only runs of this drill',
+      '--cluster <cluster>': 'show only runs on this cluster',
+      '--drill <name>': 'show only runs of this drill',
       '--html <file>': 'write the report as HTML',
-      '--junit <file>': 'write it as JUnit XML',
+      '--junit <file>': 'write the report as JUnit XML',
     },
     engine: 'reading',
     async run({ operation: operationId, cluster, drill, html, junit, ...given }, client) {

@@ -44,10 +44,10 @@ import { accepted, clusterOption, repeated, yesOption } from '../options.ts';
 import type { ReadingClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
-const TARGETS = `names, ids, labels (rack=r1) or roles (${targetRoles.join(', ')}); comma-separated`;
+const TARGETS = `target nodes, by name, ID, label (rack=r1) or role (${targetRoles.join(', ')}); comma-separated`;
 
 const ttlOption = (usualMs: number, limit: string) => ({
-  about: `how long it lasts, in seconds or with a unit; at most ${limit}`,
+  about: `duration of the fault, in seconds or with a unit; at most ${limit}`,
   parse: (text: string) => accepted(readSetting(faultTtl, text, 's')),
   default: usualMs,
   defaultText: formatDuration(usualMs),
@@ -67,10 +67,13 @@ const settingOptions = Object.fromEntries(
 ) as Record<`--${SettingName} <value>`, { about: string; parse: (text: string) => number }>;
 
 const injectOptions = {
-  '--partition <name>': { about: 'the links of a named partition, around the nodes', choices: partitionNames },
-  '--isolate <node>': 'all links of this node, in both directions',
-  '--cut <groups>': 'all links between two groups: "node-1,node-2|node-3"',
-  '--link <pair>': repeated('one directed link: "node-1->node-2"'),
+  '--partition <name>': {
+    about: 'apply the fault to the links of this predefined partition around the target nodes',
+    choices: partitionNames,
+  },
+  '--isolate <node>': 'apply the fault to all links to and from this node',
+  '--cut <groups>': 'apply the fault to all links between two groups of nodes, such as "node-1,node-2|node-3"',
+  '--link <pair>': repeated('apply the fault to a link in one direction, such as "node-1->node-2"'),
   '--from <clients>': { about: ABOUT_CLIENTS, parse: addClients },
   '--in <layer>': { about: ABOUT_LAYER, choices: faultLayers },
   '--ttl <duration>': ttlOption(faultTtl.usual, formatDuration(faultTtl.max)),
@@ -84,10 +87,13 @@ type FaultOrder = Values<typeof injectOptions> & {
 };
 
 export const faultCommands = [
-  group('fault', 'inject faults for tests; they end by themselves'),
+  group('fault', 'inject test faults that expire automatically'),
   command('fault inject [kind] [nodes]', {
-    about: 'inject a network partition, or a fault of links, clients, disks or processes',
-    args: { kind: { about: 'see below', choices: faultKinds.map(wordOf), default: 'partition' }, nodes: TARGETS },
+    about: 'inject a network partition, or a link, client, disk or process fault',
+    args: {
+      kind: { about: 'kind of fault, as described below', choices: faultKinds.map(wordOf), default: 'partition' },
+      nodes: TARGETS,
+    },
     options: injectOptions,
     notes: ['Kinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(27)}${aboutFault(kind)}`)].join('\n'),
     prepare(given) {
@@ -102,14 +108,17 @@ export const faultCommands = [
     about: "pause a node's process (SIGSTOP); its connections stay open",
     args: { node: TARGETS },
     options: {
-      '--ttl <duration>': ttlOption(USUAL_PAUSE_MS, `${formatDuration(LONGEST_PAUSE_MS.system)} in system folders`),
+      '--ttl <duration>': ttlOption(
+        USUAL_PAUSE_MS,
+        `${formatDuration(LONGEST_PAUSE_MS.system)} for clusters installed with --place system`,
+      ),
       ...clusterOption,
       ...yesOption,
     },
     run: (given, client) => inject({ ...given, targets: given.node, kind: 'pause' }, client),
   }),
   command('fault heal [fault]', {
-    about: 'end the fault with this id, or all faults',
+    about: 'remove an injected fault, or all faults if no ID is specified',
     options: clusterOption,
     async run({ fault: faultId, ...given }, client) {
       if (faultId !== undefined) await findCommands(client, faultId);
@@ -121,8 +130,8 @@ export const faultCommands = [
     },
   }),
   command('fault list', {
-    about: 'list faults and when they end',
-    options: { '--cluster <cluster>': 'only those of this cluster' },
+    about: 'list injected faults and when they expire',
+    options: { '--cluster <cluster>': 'list only the faults in this cluster' },
     engine: 'reading',
     async run(given, client) {
       await findCommands(client);
@@ -169,9 +178,9 @@ export function checkOrder(order: FaultOrder): void {
   if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}`);
   if (order.targets === undefined) {
     if (on === 'node' || on === 'nodes' || on === 'clients')
-      throw new UsageError(`name the nodes, such as: synod fault inject ${word} follower`);
+      throw new UsageError(`specify the target nodes, for example: synod fault inject ${word} follower`);
   } else if (on === 'cluster') {
-    throw new UsageError(`${word} takes no nodes: it hits all of them`);
+    throw new UsageError(`${word} takes no nodes, because it affects all of them`);
   } else if (['ring', 'all', 'leader-in-minority'].includes(order.partition ?? '')) {
     throw new UsageError(`--partition ${order.partition} takes no nodes`);
   }

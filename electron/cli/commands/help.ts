@@ -16,8 +16,8 @@ const TOPICS = Object.keys(topics).join(', ');
 
 export const helpCommands = (program: Command) => [
   command('runbook [name]', {
-    about: 'show what to do on a bad day',
-    args: { name: { about: 'default: list them', choices: runbookSchema.options } },
+    about: 'show step-by-step instructions for an emergency',
+    args: { name: { about: 'runbook to show; omit it to list all runbooks', choices: runbookSchema.options } },
     engine: 'none',
     run({ name, ...given }) {
       if (name === undefined) {
@@ -31,8 +31,10 @@ export const helpCommands = (program: Command) => [
     },
   }),
   command('completion <shell>', {
-    about: 'print a script for Tab completion; its first lines say how to install it',
-    args: { shell: { about: '', choices: Object.keys(scripts) as (keyof typeof scripts)[] } },
+    about: 'print a shell completion script, with installation instructions at the top',
+    args: {
+      shell: { about: 'shell to print the script for', choices: Object.keys(scripts) as (keyof typeof scripts)[] },
+    },
     engine: 'none',
     run(given) {
       const script = scripts[given.shell](placesOf(program));
@@ -40,7 +42,7 @@ export const helpCommands = (program: Command) => [
     },
   }),
   command('help [words...]', {
-    about: `show help for a command, or for ${TOPICS}`,
+    about: `show help for a command or a topic (${TOPICS})`,
     engine: 'none',
     run({ words, ...given }) {
       const text = topics[words.join('-')];

@@ -23,16 +23,16 @@ it('asks each subject for the metrics that it has', () => {
 
 it('refuses a misspelt name with the known ones, also beside a right one', () => {
   expect(() => keysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
-    'no metric "steal" of db1. There are: cpuRatio, stealRatio.',
+    'no metric "steal" for db1. Available metrics: cpuRatio, stealRatio.',
   );
-  expect(() => keysOf(catalogue, ['db1'], ['fsyncP99Ms'])).toThrow('There are: cpuRatio, stealRatio.');
-  expect(() => keysOf(catalogue, ['db2'], null)).toThrow('There are: db1, node-1.');
+  expect(() => keysOf(catalogue, ['db1'], ['fsyncP99Ms'])).toThrow('Available metrics: cpuRatio, stealRatio.');
+  expect(() => keysOf(catalogue, ['db2'], null)).toThrow('Available: db1, node-1.');
 });
 
 it('says that it leaves out a metric of another kind of subject', () => {
   expect(keysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
     keys: ['h-1/cpuRatio'],
-    leftOut: 'there is no metric "fsyncP99Ms" of db1',
+    leftOut: 'there is no metric "fsyncP99Ms" for db1',
   });
 });
 

@@ -16,10 +16,10 @@ const QUIET_MS = 3000;
 
 export const historyCommands = [
   command('audit', {
-    about: 'list who changed what, when and why; --json adds every step and command',
+    about: 'show the audit log of who changed what, when and why; --json adds every step and command',
     options: {
       '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
-      '--search <words>': 'only entries with all these words, also in commands',
+      '--search <words>': 'show only entries that contain all of these words; their commands are searched too',
     },
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
@@ -27,9 +27,9 @@ export const historyCommands = [
       printResult(given, { entries }, () => table(entries, auditColumns) ?? 'No entries found.');
     },
   }),
-  group('history', 'show recorded samples of hosts, disks, nodes and clusters'),
+  group('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
   command('history list', {
-    about: 'list what is recorded, with all metrics',
+    about: 'list the recorded hosts, disks, nodes and clusters, and their metrics',
     engine: 'reading',
     async run(given, client) {
       const catalogue = await client.history.catalogue();
@@ -37,19 +37,23 @@ export const historyCommands = [
     },
   }),
   command('history query <of...>', {
-    about: 'print recorded values as CSV',
-    args: { of: 'hosts, nodes, clusters, or disks ("db1:/srv/data")' },
+    about: 'print recorded metrics as CSV',
+    args: { of: 'hosts, nodes, clusters or disks to query; specify a disk as "db1:/srv/data"' },
     options: {
-      '--metric <names>': 'only these, such as "cpuRatio,load1"',
+      '--metric <names>': 'print only these metrics, such as "cpuRatio,load1"',
       ...periodOptions('1h'),
       '--points <n>': { about: 'maximum number of rows', parse: wholeNumber(2, 600), default: 600 },
-      '--mean': 'average merged values, instead of keeping the lowest and highest',
-      '--source <source>': { about: 'where to read', choices: ['own', 'prometheus'], default: 'own' },
+      '--mean': 'when downsampling, use the average instead of the minimum and maximum',
+      '--source <source>': {
+        about: "read metrics from Synod's own history or from Prometheus",
+        choices: ['own', 'prometheus'],
+        default: 'own',
+      },
     },
     engine: 'reading',
     async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
       const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
-      if (leftOut !== null) note(`Left out: ${leftOut}.`);
+      if (leftOut !== null) note(`Skipped: ${leftOut}.`);
       const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
       const slow = setTimeout(() => source === 'own' && note("Reading the nodes' flight records…"), QUIET_MS);
       const batch = await client.history
@@ -61,7 +65,7 @@ export const historyCommands = [
   }),
   command('history export', {
     about: 'export all samples of a period, for "promtool tsdb create-blocks-from openmetrics"',
-    options: { ...periodOptions('1d'), '--out <file>': 'default: stdout, also with --json' },
+    options: { ...periodOptions('1d'), '--out <file>': 'output file (default: stdout, even with --json)' },
     engine: 'reading',
     async run({ out: file, ...given }, client) {
       const period = keptPeriodOf(given);
@@ -77,19 +81,19 @@ export const historyCommands = [
     },
   }),
   command('history prometheus [url]', {
-    about: 'set the server for "query --source prometheus"; without a URL, forget it',
+    about: 'set the Prometheus server for "history query --source prometheus"; omit the URL to unset it',
     engine: 'anew',
     async run(given, client) {
       const { version } = await client.history.setPrometheus({ url: given.url ?? null });
       printResult(
         given,
         { version },
-        () => `Prometheus ${version === null ? 'is no longer used' : `${version} answers`}.`,
+        () => `Prometheus ${version === null ? 'is no longer used' : `${version} is responding`}.`,
       );
     },
   }),
   command('history status', {
-    about: 'show the size and problems of the history file',
+    about: 'show the size of the metrics history file and any problems with it',
     engine: 'reading',
     async run(given, client) {
       const status = await client.history.status();
@@ -127,7 +131,7 @@ export function keysOf(
     if (!found) {
       const names = subjects.map(({ name }) => name).join(', ');
       throw new UsageError(
-        `there is no history of "${asked}". ${names === '' ? 'Nothing is recorded yet.' : `There are: ${names}.`}`,
+        `there is no history for "${asked}". ${names === '' ? 'Nothing is recorded yet.' : `Available: ${names}.`}`,
       );
     }
     const names = metrics.filter(({ kind }) => kind === found.kind).map(({ metric }) => metric);
@@ -139,9 +143,9 @@ export function keysOf(
   const cause = `there is no metric ${listed(
     missing.map((metric) => `"${metric}"`),
     'or',
-  )} of ${listed(of, 'or')}`;
+  )} for ${listed(of, 'or')}`;
   const isMisspelt = missing.some((name) => !metrics.some(({ metric }) => metric === name));
-  if (isMisspelt || keys.length === 0) throw new UsageError(`${cause}. There are: ${[...known].join(', ')}.`);
+  if (isMisspelt || keys.length === 0) throw new UsageError(`${cause}. Available metrics: ${[...known].join(', ')}.`);
   return { keys, leftOut: cause };
 }
 

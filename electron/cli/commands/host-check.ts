@@ -15,18 +15,18 @@ import { milliseconds, portNumber, yesOption } from '../options.ts';
 import { grid } from '../table.ts';
 
 const options = {
-  '--data-dir <folder>': "folder for the data (default: the login's home)",
-  '--peer-port <port>': portNumber('default: 2380'),
-  '--client-port <port>': portNumber('default: 2379'),
+  '--data-dir <folder>': "data directory to check (default: the SSH user's home directory)",
+  '--peer-port <port>': portNumber('peer port to check (default: 2380)'),
+  '--client-port <port>': portNumber('client port to check (default: 2379)'),
   '--heartbeat <ms>': {
-    about: 'to judge round trips and disks by (default: 50)',
+    about: 'heartbeat interval against which network and disk latency are checked (default: 50)',
     parse: milliseconds({ min: 1, max: 10_000 }),
   },
   '--election-timeout <ms>': {
-    about: 'to judge disks by (default: 300)',
+    about: 'election timeout against which disk latency is checked (default: 300)',
     parse: milliseconds({ min: 10, max: 60_000 }),
   },
-  '--fix <check>': 'fix this problem as root; shows the commands and asks',
+  '--fix <check>': 'fix the problem found by this check, as root; shows the commands and asks for confirmation',
   ...yesOption,
 };
 type CheckOptions = Values<typeof options>;
@@ -37,7 +37,7 @@ interface CheckedHost {
 }
 
 export const checkCommand = command('host check <hosts...>', {
-  about: 'check whether hosts and their connections suit nodes; exit code 1 if not',
+  about: 'check whether hosts and their network are suitable for running nodes; exit with code 1 if not',
   options,
   prepare({ dataDir = '/' }) {
     if (!dataDir.startsWith('/')) throw new UsageError('--data-dir needs an absolute path');

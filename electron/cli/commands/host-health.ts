@@ -25,13 +25,15 @@ import type { ReadingClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
 export const healthCommand = command('host health [hosts...]', {
-  about: 'show storage, network, memory and the busiest programs; exit code 1 for a critical finding',
-  args: { hosts: 'default: a summary of all' },
-  options: { '--accept-drives': 'take drives, paths and network cards as they are now as the baseline' },
+  about: 'show storage, network and memory health and the busiest programs; exit with code 1 on a critical finding',
+  args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
+  options: {
+    '--accept-drives': 'accept the current state of drives, storage paths and network interfaces as the baseline',
+  },
   engine: 'none',
   run(given) {
     if (!given.acceptDrives) return withEngineToRead(given, (client) => printHealth(given, client));
-    if (given.hosts.length === 0) throw new UsageError('--accept-drives needs the names of hosts');
+    if (given.hosts.length === 0) throw new UsageError('--accept-drives needs at least one host name');
     return withEngine(given, (client) => printHealth(given, client, (hostId) => acceptDrives(client, hostId)));
   },
 });
@@ -61,9 +63,10 @@ type Details = HostHealth & { readonly busiest: Awaited<ReturnType<ReadingClient
 const FIRST_DEVICES_MS = 20_000;
 
 async function detailsOf(client: ReadingClient, hostId: string): Promise<Details> {
-  const busiest = await client.health
-    .busiest({ hostId })
-    .catch(() => ({ programs: [], unknown: 'The running console gave no list; it may be of an earlier release.' }));
+  const busiest = await client.health.busiest({ hostId }).catch(() => ({
+    programs: [],
+    unknown: 'The running console did not return a list; it may be an earlier release.',
+  }));
   for (const endMs = performance.now() + FIRST_DEVICES_MS; ; await sleep(250)) {
     const health = await client.health.get({ hostId });
     const mayCome = busiest.unknown === null && health.watches?.length && performance.now() < endMs;
@@ -94,7 +97,7 @@ function describe(host: Details, name: string): Lines {
       labelled('        next: ', nextStep),
     ]),
     table(disks, diskColumns) ?? [],
-    devices.map(({ dataDir, layers }) => [`${dataDir} lies on:`, layers.map(describeLayer)]),
+    devices.map(({ dataDir, layers }) => [`storage devices for ${dataDir}:`, layers.map(describeLayer)]),
     table(drives, driveColumns) ?? [],
     table(devices[0]?.cards ?? [], cardColumns) ?? [],
     busiest.unknown === null

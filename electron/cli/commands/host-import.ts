@@ -29,13 +29,15 @@ import { grid, table } from '../table.ts';
 import { addAndTrust, type LoginOptions, noteWarnings } from './host-login.ts';
 
 const options = {
-  '--all': 'add all that are not in the fleet yet',
-  '--inventory <file>': 'an Ansible inventory: INI, YAML, or a folder of them',
-  '--group <name>': repeated('add this group of the inventory'),
-  '--user <user>': "login user, instead of the inventory's",
-  '--key <file>': "private key, instead of the inventory's",
-  '--via <jumps>': 'jump hosts, instead of the inventory\'s; "none" connects directly',
-  '--label-from <label=variable>': commaList('take labels from these variables (default: site=site,rack=rack)'),
+  '--all': 'add all hosts that are not in the fleet yet',
+  '--inventory <file>': 'Ansible inventory to read: an INI file, a YAML file or a directory',
+  '--group <name>': repeated('add the hosts in this inventory group'),
+  '--user <user>': 'SSH user; overrides the inventory',
+  '--key <file>': 'SSH private key file; overrides the inventory',
+  '--via <jumps>': 'jump hosts, or "none" to connect directly; overrides the inventory',
+  '--label-from <label=variable>': commaList(
+    'set host labels from these inventory variables (default: site=site,rack=rack)',
+  ),
 };
 type Request = Given<typeof options> & { readonly aliases: readonly string[] };
 
@@ -49,12 +51,13 @@ interface Imported {
 }
 
 export const importCommand = command('host import [aliases...]', {
-  about: 'add hosts from ~/.ssh/config or an Ansible inventory; without a selection, list them',
+  about: 'add hosts from ~/.ssh/config or an Ansible inventory; if none are selected, list the available hosts',
   options,
   engine: 'anew',
   prepare({ all, aliases, group, inventory, labelFrom = '', flags }) {
-    if (all && aliases.length > 0) throw new UsageError('give either names or --all');
-    if (group && (all || aliases.length > 0)) throw new UsageError(`give either --group or ${all ? '--all' : 'names'}`);
+    if (all && aliases.length > 0) throw new UsageError('specify either names or --all');
+    if (group && (all || aliases.length > 0))
+      throw new UsageError(`specify either --group or ${all ? '--all' : 'names'}`);
     const other = flags.find((flag) => flag !== '--all');
     if (inventory === undefined && other !== undefined) throw new UsageError(`${other} needs --inventory`);
     const sources = readLabelSources(labelFrom);
@@ -66,7 +69,7 @@ export const importCommand = command('host import [aliases...]', {
     if (results === null) return;
     printResult(given, { ok: results.every(({ failure }) => failure === null), results }, () => [
       table(results, { alias: (one) => one.alias, result: resultOf }) ??
-        'Nothing to add. All hosts are in the fleet already.',
+        'Nothing to add. All hosts are already in the fleet.',
       results.map(({ alias, failure }) => (failure === null ? [] : labelled(`${alias}: `, failure.nextStep))),
     ]);
   },
@@ -116,13 +119,14 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
     noteWarnings(hosts);
     printResult(request, { configured: hosts, skipped, groups, warnings }, () => describeInventory(hosts));
     if (!request.json && hosts.some(({ inFleetAs }) => inFleetAs === null))
-      note(`Nothing was added. To add all, or with --group NAME some: ${again({ '--all': true })}`);
+      note(`Nothing was added. Use --group NAME to add one group. To add all hosts: ${again({ '--all': true })}`);
     return null;
   }
   const missing = namesNotIn([...hosts, ...skipped], names);
   if (missing.length > 0) throw new UsageError(`${path} has no host ${missing.join(', ')}`);
   const unknown = wantedGroups.filter((group) => !isInGroup(inventory, group));
-  if (unknown.length > 0) throw new UsageError(`${path} has no group ${unknown.join(', ')}. It has ${listed(groups)}`);
+  if (unknown.length > 0)
+    throw new UsageError(`${path} has no group ${unknown.join(', ')}. Available groups: ${listed(groups)}`);
   const named = new Set(names);
   const isWanted = (one: { alias: string; groups: string[] }) =>
     named.has(one.alias) || wantedGroups.some((group) => isInGroup(one, group));
@@ -239,7 +243,7 @@ function noteUnusedAddresses(offered: OfferedHost, known: HostView | undefined):
   const wanted = networkOf(loginOf(offered));
   if (known === undefined || networkFields.every((field) => [undefined, known[field]].includes(wanted[field]))) return;
   const change = commandLine(['host', 'change', known.name, ...Object.entries(asOptions(wanted)).flat()]);
-  note(`warning: ${known.name} is in the fleet, so its ip and access_ip are not used. To use them: ${change}`);
+  note(`warning: ${known.name} is already in the fleet, so its ip and access_ip are not used. To use them: ${change}`);
 }
 
 function addCommand(name: string, given: LoginOptions, others: OtherOptions = {}): string {

@@ -52,7 +52,8 @@ const fingerprintOption = {
 };
 const wayOptions = {
   '--transport <transport>': {
-    about: "Synod's own SSH, as for new hosts, or the system's, for certificates and hardware keys",
+    about:
+      "SSH client to use: the built-in client (default for new hosts), or the system's OpenSSH for certificates and hardware keys",
     choices: ['builtin', 'openssh'] as const,
   },
   '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly, "configured" follows ~/.ssh/config',
@@ -60,11 +61,11 @@ const wayOptions = {
 const loginOptions = {
   '--address <address>': 'host name or IP address',
   '--port <port>': portNumber('SSH port'),
-  '--user <user>': 'login user',
-  '--key <file>': 'private key for the login',
+  '--user <user>': 'SSH user',
+  '--key <file>': 'SSH private key file',
   '--agent': { about: 'use only the SSH agent', conflicts: ['key', 'passwordStdin'] },
-  '--password-stdin': "read the login's password, or the key's passphrase, from stdin",
-  '--alias <name>': 'name in ~/.ssh/config',
+  '--password-stdin': 'read the SSH password or the key passphrase from stdin',
+  '--alias <name>': 'host alias in ~/.ssh/config',
   ...fingerprintOption,
   ...wayOptions,
   '--peer-address <address>': addressOption('peerAddress'),
@@ -75,20 +76,22 @@ const loginOptions = {
 const addOptions = {
   ...loginOptions,
   '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly',
-  '--label <key=value>': commaList('where the host is, such as rack=r1'),
+  '--label <key=value>': commaList("labels that describe the host's location, such as rack=r1"),
 };
 export type LoginOptions = Omit<Values<typeof addOptions>, keyof HostNetwork> & HostNetwork;
 
 export const loginCommands = [
   command('host add <name>', {
     about: 'add a host and connect to it; defaults come from ~/.ssh/config',
-    args: { name: 'lower-case letters, digits and hyphens; without --address, also the default alias' },
+    args: {
+      name: 'name for the host (lower-case letters, digits and hyphens); without --address, it is also the default SSH alias',
+    },
     options: addOptions,
     engine: 'anew',
     run: async (given, client) => printReach(given, await addAndTrust(client, { name: parseName(given.name), given })),
   }),
   command('host trust <host>', {
-    about: 'trust a host key; asks without --fingerprint',
+    about: "trust a host's SSH key; asks for confirmation unless --fingerprint is specified",
     options: fingerprintOption,
     async run(given, client) {
       const { hostId } = findHost(await client.fleet.get(), given.host);
@@ -97,7 +100,7 @@ export const loginCommands = [
     },
   }),
   command('host way <host>', {
-    about: 'change how a host is reached, and connect to it',
+    about: 'change the SSH client or jump hosts used for a host, and reconnect',
     options: wayOptions,
     prepare({ flags }) {
       if (flags.length === 0) throw new UsageError('use --transport or --via');
@@ -113,15 +116,15 @@ export const loginCommands = [
   }),
   command('host change <host>', {
     about: "change a host's name, address or login, and update its clusters",
-    options: { '--name <name>': 'new name', ...loginOptions, ...yesOption },
+    options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
     notes: `
-The new login must lead to the same host key. A new address of a node restarts nodes,
-so the command asks first. "default" removes a peer, client or listen address.
-After an interruption, "synod cluster apply CLUSTER" completes the change.
-Exit codes: 1 refused, failed or partly done; 2 only shown, or some nodes are not updated yet.`,
+The host must present the same host key with the new SSH settings. Changing a node's address
+restarts nodes, so the command asks for confirmation. To reset a peer, client or listen address,
+set it to "default". After an interruption, "synod cluster apply CLUSTER" completes the change.
+Exit codes: 1 refused, failed or partly done; 2 preview only, or some nodes are not updated yet.`,
     prepare({ flags }) {
       if (flags.every((flag) => flag === '--yes' || flag === '--fingerprint'))
-        throw new UsageError('select what to change, for example with --address');
+        throw new UsageError('specify what to change, for example with --address');
     },
     async run(given, client) {
       const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
@@ -186,7 +189,9 @@ export function authOf(given: LoginOptions): HostAuth {
 
 /** Such an engine would ignore the options. */
 function engineTooOld(): UsageError {
-  return new UsageError('the running console is of an earlier release, without addresses for nodes; close it first');
+  return new UsageError(
+    'the running console is an earlier release that does not support separate node addresses; close it first',
+  );
 }
 
 /** The word "default" removes an address. */

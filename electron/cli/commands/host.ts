@@ -18,7 +18,7 @@ import { table } from '../table.ts';
 
 export const hostCommands = [
   command('host list', {
-    about: 'list hosts with state and load',
+    about: 'list hosts with their state and load',
     engine: 'reading',
     async run(given, client) {
       const { hosts } = await observedFleet(client);
@@ -26,8 +26,11 @@ export const hostCommands = [
     },
   }),
   command('host label <hosts> [labels...]', {
-    about: 'say in which rack or site hosts are; without labels, show them',
-    args: { hosts: 'comma-separated', labels: 'such as rack=r1 site=a; other labels stay' },
+    about: 'set host labels such as rack and site; if no labels are specified, show the current labels',
+    args: {
+      hosts: 'host names; comma-separated',
+      labels: 'labels to set, such as rack=r1 site=a; other labels are kept',
+    },
     options: { '--remove <key>': commaList('labels to remove') },
     prepare(given) {
       const added = parseLabels(given.labels.join(' '));
@@ -47,18 +50,19 @@ export const hostCommands = [
           nodes.some((node) => node.hostId === one.hostId && isInSite(node) !== isInSite(one));
         if (leaderSite !== undefined && hosts.some(hasMoved))
           note(
-            `${name} prefers site ${leaderSite} for its leader. To tell its nodes: synod cluster apply ${name} --yes`,
+            `${name} prefers site ${leaderSite} for its leader. To update its nodes: synod cluster apply ${name} --yes`,
           );
       }
     },
   }),
-  group('host maintenance', 'let one host of a cluster go down, without incidents and alerts'),
+  group('host maintenance', 'allow one host of a cluster to go down without triggering incidents or alerts'),
   command('host maintenance enter <host>', {
-    about: 'take the maintenance lock, move leaders away and silence the host, if all quorums remain',
+    about:
+      'if every cluster keeps its quorum, take the maintenance lock, transfer leadership off the host and silence its alerts',
     options: {
-      '--for <duration>': { about: 'when it ends by itself (default: 1h)', parse: duration(turnBounds) },
+      '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
-        about: 'how long to wait until it is safe (default: 0s)',
+        about: 'how long to wait until the host can safely go down (default: 0s)',
         parse: duration(turnWaitBounds),
       },
       ...whyOption,
@@ -72,8 +76,11 @@ export const hostCommands = [
   command('host maintenance exit <host>', {
     about: "end the maintenance once the host's nodes have caught up",
     options: {
-      '--wait <duration>': { about: 'how long to wait for them (default: 1m)', parse: duration(turnWaitBounds) },
-      '--force': 'end it although they are not back',
+      '--wait <duration>': {
+        about: "how long to wait for the host's nodes to catch up (default: 1m)",
+        parse: duration(turnWaitBounds),
+      },
+      '--force': "end the maintenance even if the host's nodes have not caught up",
       ...whyOption,
     },
     async run({ force: isForced, wait: waitMs, why, ...given }, client) {
@@ -85,16 +92,22 @@ export const hostCommands = [
   command('host reboot <hosts...>', {
     about: 'reboot hosts one by one while their clusters keep serving',
     options: {
-      '--run <command>': 'run this as root on each host before its reboot',
-      '--for <duration>': { about: 'limit of each maintenance and --run (default: 1h)', parse: duration(turnBounds) },
-      '--wait <duration>': { about: 'limit of each wait (default: 15m)', parse: duration(rebootWaitBounds) },
-      '--allow-degraded': 'go on while another node is down, if a quorum remains',
+      '--run <command>': 'run this command as root on each host before rebooting it',
+      '--for <duration>': {
+        about: "time limit for each host's maintenance and for the --run command (default: 1h)",
+        parse: duration(turnBounds),
+      },
+      '--wait <duration>': {
+        about: 'timeout for each step that waits for a host or its nodes (default: 15m)',
+        parse: duration(rebootWaitBounds),
+      },
+      '--allow-degraded': 'continue even if another node is down, as long as a quorum remains',
       ...yesOption,
       ...whyOption,
     },
     notes: `
-Waits for each host's nodes to catch up, and stops at the first failure. Repeated within
-a day, it continues there. This computer is never rebooted.`,
+The command waits for each host's nodes to catch up, and stops at the first failure. If you run
+it again within a day, it continues where it stopped. This computer is never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedFleet(client);
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
@@ -105,8 +118,11 @@ a day, it continues there. This computer is never rebooted.`,
     },
   }),
   command('host remove <host>', {
-    about: 'remove a host without nodes from the fleet',
-    options: { '--gone': 'the host is lost: ignore files that removed nodes left on it', ...consentOptions('host') },
+    about: 'remove a host from the fleet; the host must have no nodes',
+    options: {
+      '--gone': 'treat the host as permanently lost, and ignore any files that removed nodes left on it',
+      ...consentOptions('host'),
+    },
     async run(given, client) {
       const fleet = await client.fleet.get();
       const { hostId, name } = findHost(fleet, given.host);

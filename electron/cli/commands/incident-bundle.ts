@@ -12,13 +12,13 @@ import { clusterOption, keptPeriodOf, outOption, periodOptions } from '../option
 
 export const bundleCommands = [
   command('incident export', {
-    about: 'save everything about a period in one bundle, without secrets or stored values',
+    about: 'save all diagnostic data for a period as a bundle file, without secrets or stored values',
     options: {
       ...clusterOption,
       ...periodOptions('15m'),
       ...outOption,
-      '--key-names': 'include the keys that operators changed, and the prefixes that clients used',
-      '--replace-addresses': 'replace addresses and names of machines by address-1, address-2, …',
+      '--key-names': 'include the names of keys that operators changed, and the key prefixes that clients used',
+      '--replace-addresses': 'replace addresses and machine names with address-1, address-2, …',
     },
     prepare(given) {
       const [period, file] = [keptPeriodOf(given), localPath(given.out)];
@@ -43,7 +43,7 @@ export const bundleCommands = [
     },
   }),
   command('incident open <file>', {
-    about: 'show a bundle, read-only; needs no state folder and no network',
+    about: 'open a diagnostic bundle read-only; no state directory or network is required',
     engine: 'none',
     run: (given) => openBundle(given.file, given),
   }),
@@ -60,7 +60,7 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
   const file = await openAsBlob(path);
   const { outline, fromUnixMs, toUnixMs, incidents, explanations, missing } = await readBundle(file).catch(
     (error: Error) => {
-      const nextStep = 'Copy the file again, or make a new one: synod incident export --out FILE';
+      const nextStep = 'Copy the file again, or export a new bundle: synod incident export --out FILE';
       throw new FailureError({ kind: 'badBundle', message: `${typed}: ${error.message}`, nextStep });
     },
   );

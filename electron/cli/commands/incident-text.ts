@@ -8,7 +8,7 @@ import { indented, type Lines, paragraphs } from '../lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
-const MORE_UNKNOWN = 'Some things are not known. For those, and all evidence and findings: --details';
+const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /** The title, the main cause and its next step are always shown. The rest is added while it fits. `incidents`: the cluster's. */
 export function summaryOf(

@@ -26,13 +26,13 @@ import { table } from '../table.ts';
 import { detailsOf, section, summaryOf } from './incident-text.ts';
 
 const formOptions = {
-  '--details': 'print everything, including the causes that were ruled out',
-  '--markdown': 'as text for a ticket',
+  '--details': 'print the full report, including the causes that were ruled out',
+  '--markdown': 'print the report as Markdown, for example for a ticket',
 } as const;
 type Form = GlobalOptions & { readonly markdown?: boolean | undefined; readonly details?: boolean | undefined };
 
 function refuseTwoForms({ markdown, json }: Form): void {
-  if (markdown && json) throw new UsageError('give either --markdown or --json');
+  if (markdown && json) throw new UsageError('specify either --markdown or --json');
 }
 
 const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incident) =>
@@ -41,8 +41,8 @@ const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incide
 export const incidentCommands = [
   group('incident', 'list incidents, explain them, and share them as bundles'),
   command('incident list', {
-    about: 'list incidents with their ids, also from times when no console ran',
-    options: { '--cluster <name>': 'only those of this cluster and its hosts' },
+    about: 'list incidents and their IDs, including incidents that occurred while no console was running',
+    options: { '--cluster <name>': 'list only the incidents of this cluster and its hosts' },
     engine: 'reading',
     async run(given, client) {
       const fleet = await observedFleet(client);
@@ -68,7 +68,7 @@ export const incidentCommands = [
     },
   }),
   command('incident show <id>', {
-    about: 'show its symptoms, cause, events, actions and notes',
+    about: "show an incident's symptoms, cause, events, actions and notes",
     options: formOptions,
     prepare: refuseTwoForms,
     run: (given, client) => show(client, given.id, given),
@@ -90,10 +90,13 @@ export const incidentCommands = [
     },
   }),
   command('incident note <text>', {
-    about: 'attach a note to a moment; incidents and bundles of that time show it',
+    about: 'attach a note to a point in time; it appears in the incidents and bundles that cover that time',
     options: {
       ...clusterOption,
-      '--at <time>': { about: 'how long ago (15m), a time (14:02), or a date and time', default: 'now' },
+      '--at <time>': {
+        about: 'time of the note: a relative time (15m), a time of day (14:02), or a date and time',
+        default: 'now',
+      },
     },
     prepare({ at }) {
       const atUnixMs = readTime(at, { nowUnixMs: Date.now() });
@@ -107,25 +110,28 @@ export const incidentCommands = [
     },
   }),
   command('incident remove-note <id>', {
-    about: 'remove a note; "incident show" prints its id',
+    about: 'remove a note by its ID, as printed by "incident show"',
     async run(given, client) {
       await client.incidents.removeNote({ noteId: given.id });
-      printResult(given, {}, () => `There is no note ${given.id} now.`);
+      printResult(given, {}, () => `Note ${given.id} was removed, if it existed.`);
     },
   }),
   command('incident thresholds', {
-    about: 'show or change when incidents are opened',
+    about: 'show or change the thresholds for opening incidents',
     options: {
       '--lasts-seconds <n>': {
-        about: 'how long a problem must last',
+        about: 'how long a problem must last before an incident is opened',
         parse: (text: string) =>
           accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
       },
       '--slow-factor <n>': {
-        about: 'commits are slow at this many times their usual p99',
+        about: 'treat commits as slow at this multiple of their usual p99 latency',
         parse: wholeNumber(2, 1000),
       },
-      '--slow-floor-ms <n>': { about: 'faster commits are never slow', parse: milliseconds({ min: 1, max: 60_000 }) },
+      '--slow-floor-ms <n>': {
+        about: 'minimum latency at which commits can count as slow',
+        parse: milliseconds({ min: 1, max: 60_000 }),
+      },
     },
     engine: 'none',
     async run(given) {
@@ -137,7 +143,7 @@ export const incidentCommands = [
         ? withEngineAnew(given, change)
         : withEngineToRead(given, (client) => client.incidents.thresholds()));
       const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
-      printResult(given, now, () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`);
+      printResult(given, now, () => `An incident opens after ${now.lastsSeconds} s. Commits count as slow at ${slow}.`);
     },
   }),
 ];
@@ -162,7 +168,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
   const explanation =
     (await client.causes.postMortem({ incidentId: incident.incidentId, timeZone: timeZone() }))?.explanation ?? null;
   if (options.markdown) {
-    if (!explanation) throw new UsageError(`the nodes' records say nothing about incident ${id}. Leave out --markdown`);
+    if (!explanation) throw new UsageError(`the flight records contain no data for incident ${id}. Omit --markdown`);
     return printResult(options, {}, () => asMarkdown(explanation, cluster?.name ?? explanation.clusterId, incident));
   }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
@@ -173,7 +179,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
       ...(isToRenew ? hintsFor({ remedies: [wayToRenew(cluster.name, cluster.keys)] }) : []),
       ...section('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
       ...(cluster === undefined && explanation === null
-        ? ['Its cluster is no longer in the fleet, so there are no recordings.']
+        ? ["The incident's cluster is no longer in the fleet, so there are no recordings."]
         : []),
       ...(explanation === null ? [] : [detailsOf(options.details ? explanation : { ...explanation, ruledOut: [] })]),
       ...section('Events', chronicle({ events, actions, notes })),

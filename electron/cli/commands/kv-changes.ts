@@ -40,26 +40,27 @@ import {
 } from './data.ts';
 
 const pickOptions = {
-  '--match <pattern>': repeated('only keys that match this glob, in which * also matches slashes'),
-  '--by <name>': 'only changes of exactly this user, certificate, address or operator',
-  '--deletions': 'only changes that deleted keys',
+  '--match <pattern>': repeated('select only keys that match this glob pattern, in which * also matches slashes'),
+  '--by <name>': 'select only changes made by this user, certificate, address or operator (exact match)',
+  '--deletions': 'select only changes that deleted keys',
 };
 const targetOptions = {
-  '--revision <number>': 'take back this one change; or several, as in 341-350+352',
-  '--to <time>': 'take back the changes since then: how long ago (15m), a time (14:02), or a date and time',
+  '--revision <number>': 'revision to revert, or several revisions, such as 341-350+352',
+  '--to <time>':
+    'revert the changes made since this time: a relative time (15m), a time of day (14:02), or a date and time',
   ...pickOptions,
 };
 
 export const keyChangeCommands = [
   command('kv changes [prefix]', {
-    about: 'list who changed keys and when, newest first; a revision is one line',
+    about: 'list who changed keys and when, one revision per line, newest first',
     options: {
       ...readNowOptions,
-      '--from <time>': 'start: how long ago (15m), a time (14:02), or a date and time',
-      '--to <time>': 'end, in the same form',
+      '--from <time>': 'start of the period: a relative time (15m), a time of day (14:02), or a date and time',
+      '--to <time>': 'end of the period, in the same format as --from',
       ...pickOptions,
-      '--revision <number>': 'begin at this revision and go back',
-      '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 },
+      '--revision <number>': 'list only this revision and earlier revisions',
+      '--count <n>': { about: 'maximum number of changes to list', parse: wholeNumber(1, 1000), default: 50 },
       ...identityOption,
     },
     prepare({ prefix = '', match, from, to, by = '', deletions: onlyDeletions = false }) {
@@ -81,7 +82,7 @@ export const keyChangeCommands = [
       let list = await ask(isPlain ? undefined : where.archive);
       if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
       const unread = unreadLines(list.unread);
-      const none = [...unread, unread.length > 0 ? NONE_IN_THE_REST : 'No such change is in the history.'];
+      const none = [...unread, unread.length > 0 ? NONE_IN_THE_REST : 'The history contains no matching changes.'];
       const columns = {
         revision: (one: ListedChange) => one.revision,
         change: changeText,
@@ -92,10 +93,10 @@ export const keyChangeCommands = [
       const { name, settings } = await storedCluster(client, given.cluster);
       if (list.changes.length > 0) note(...unread);
       if (list.hasUnrecorded)
-        note('Changes without a recorded time and author are left out. To see them, give no --from, --to or --by.');
+        note('Changes without a recorded time and author are not shown. To see them, omit --from, --to and --by.');
       if (settings?.recordChanges !== true)
         note(
-          `${name} records no times and authors. To turn that on: synod cluster configure ${name} --record-changes on`,
+          `${name} does not record the time and author of changes. To turn that on: synod cluster configure ${name} --record-changes on`,
         );
       if (list.next === null) return;
       const start = given.from && isRelativeTime(given.from) ? { '--from': exactly(filter.fromUnixMs ?? 0) } : {};
@@ -103,11 +104,11 @@ export const keyChangeCommands = [
     },
   }),
   command('kv undo [prefix]', {
-    about: 'take changes back with new writes, after a preview; keeps later writes, and is safe to repeat',
-    args: { prefix: "only keys that start with this; --to needs it or --match, and '' means all keys" },
+    about: 'revert key changes with new writes, after a preview; keeps later writes and is safe to repeat',
+    args: { prefix: "revert only keys with this prefix ('' for all keys); --to requires a prefix or --match" },
     options: {
       ...targetOptions,
-      '--seen <revision>': 'the revision of an earlier preview; what was written after it is kept',
+      '--seen <revision>': 'revision shown by an earlier preview; writes made after this revision are kept',
       ...identityOption,
       ...previewedOptions,
     },
@@ -131,7 +132,8 @@ export const keyChangeCommands = [
       const pinned = { ...time, '--seen': String(plan.seen) };
       // Typed again a little later, "10m" may lie after the mistake and before its undo.
       const hasMoved = preview.coversUndo && isRelativeTime(given.to ?? '');
-      if (hasMoved && given.yes) note(`"${given.to}" is another time at each run, so --yes does not count here.`);
+      if (hasMoved && given.yes)
+        note(`"${given.to}" refers to a different time on each run, so --yes is ignored here.`);
       const more = change === null ? [] : [`  ${describe(change)}`];
       const shown = { ...preview, warnings: [...(preview.notes ?? []), ...preview.warnings] };
       await agreeToPreview({ ...given, yes: given.yes && !hasMoved }, shown, { more, pinned });
@@ -148,7 +150,7 @@ export const keyChangeCommands = [
       printResult(given, { tallies: done.tallies, revisions: done.revisions, undoCommand }, () => [
         done.outcome,
         ...leftAlone(done.tallies).filter((line) => !preview.warnings.includes(line)),
-        ...(undoCommand === null ? [] : [`To take this undo back: ${undoCommand}`]),
+        ...(undoCommand === null ? [] : [`To revert this undo: ${undoCommand}`]),
       ]);
     },
   }),
@@ -180,15 +182,18 @@ async function requirePatterns(client: EngineClient, { clusterId, match }: { clu
 function targetOf(given: Values<typeof targetOptions> & { prefix?: string | undefined }): UndoQuestion['target'] {
   const { prefix, revision, to, by = '', deletions: onlyDeletions = false } = given;
   if (revision !== undefined && to === undefined) {
-    if (by !== '' || onlyDeletions) throw new UsageError('--by and --deletions go with --to, not with --revision');
+    if (by !== '' || onlyDeletions)
+      throw new UsageError('--by and --deletions can be used with --to, but not with --revision');
     const spans = spansIn(revision);
     if (spans !== null) return { kind: 'revisions', spans };
-    throw new UsageError(`"${revision}" is not a revision. "synod kv changes" lists them`);
+    throw new UsageError(`"${revision}" is not a revision. "synod kv changes" lists revisions`);
   }
   if (to === undefined || revision !== undefined)
-    throw new UsageError('give either --revision, or a prefix with --to. "synod kv changes" lists revisions and times');
+    throw new UsageError(
+      'specify either --revision, or a prefix with --to. "synod kv changes" lists revisions and times',
+    );
   if (prefix === undefined && given.match === undefined)
-    throw new UsageError("--to needs a prefix or --match. For all keys, give an empty one: ''");
+    throw new UsageError("--to needs a prefix or --match. For all keys, specify an empty prefix: ''");
   return { kind: 'since', atUnixMs: timeOf('--to', to), by, onlyDeletions };
 }
 
@@ -205,12 +210,14 @@ function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): (
   if (same === 0 && keysLeft(tallies) > 0)
     throw new CommandFailure({
       kind: 'refused',
-      message: `${title}: no key can be taken back. ${warnings.join(' ')}`,
+      message: `${title}: no key can be reverted. ${warnings.join(' ')}`,
       nextStep:
-        'Nothing was changed. To write an earlier value of one key all the same: synod kv restore KEY --revision N',
+        'Nothing was changed. To restore an earlier value of a single key anyway: synod kv restore KEY --revision N',
     });
   const why =
-    same === 0 ? 'no such key was changed' : `${keyCount(same)} ${same === 1 ? 'is' : 'are'} as before already`;
+    same === 0
+      ? 'no matching key was changed'
+      : `${keyCount(same)} ${same === 1 ? 'is' : 'are'} already in the earlier state`;
   return () => [`${title}.`, `Nothing to undo: ${why}.`, ...notes, ...warnings];
 }
 
@@ -223,7 +230,7 @@ async function follow(
   const state = { last: null as UndoProgress | null, isStopped: false };
   const ways = () => {
     const back = wayBack(state.last?.revisions ?? []);
-    return [`To go on: ${again(goOn)}`, back && `To take back what it has written: ${back}`].filter(Boolean);
+    return [`To continue: ${again(goOn)}`, back && `To revert the partial undo: ${back}`].filter(Boolean);
   };
   const stopListening = onFirstInterrupt(() => (state.isStopped = true));
   const stopTelling = keepTelling(() => (state.last === null ? [] : [`  ${state.last.outcome}`]));

@@ -30,19 +30,19 @@ import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
 import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
 
 const importOptions = {
-  '--overwrite': 'also write keys that have another value now',
-  '--leased': 'also write keys that had a lease; they will never expire',
+  '--overwrite': 'overwrite existing keys that have a different value',
+  '--leased': 'also import keys that had a lease; the imported keys will never expire',
   ...previewedOptions,
 };
 
 export const keyFileCommands = [
   command('kv export [prefix]', {
-    about: 'write keys with their values as JSON',
-    options: { ...readOptions, '--out <file>': 'a new file that only you can read (default: stdout)' },
+    about: 'export keys and their values as JSON',
+    options: { ...readOptions, '--out <file>': 'output file to create, readable only by you (default: stdout)' },
     prepare({ out, json }) {
       const path = out === undefined ? null : localPath(out);
-      if (path !== null && existsSync(path)) throw new UsageError(`${path} exists already. Choose another name`);
-      if (path === null && json) throw new UsageError('with --json, give a file with --out');
+      if (path !== null && existsSync(path)) throw new UsageError(`${path} already exists. Choose another name`);
+      if (path === null && json) throw new UsageError('with --json, specify a file with --out');
       return path;
     },
     async run(given, client, path) {
@@ -51,14 +51,14 @@ export const keyFileCommands = [
       const parts = exportParts((page) => read(client, clusterId, () => client.kv.export(page)), order);
       if (path !== null) {
         const { keys, revision } = await save(withProgress(parts), path);
-        const text = `${counted(keys, 'key')} of revision ${revision} ${keys === 1 ? 'is' : 'are'} in ${path}.`;
+        const text = `Exported ${counted(keys, 'key')} at revision ${revision} to ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
       for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts)) await printData(text);
     },
   }),
   command('kv import <file>', {
-    about: 'write the keys of an export, after a preview; deletes none, and is safe to repeat',
+    about: 'preview and import keys from a "kv export" file; never deletes keys and is safe to repeat',
     options: importOptions,
     async prepare({ file }) {
       spareFullCollections();
@@ -99,17 +99,17 @@ export const keyFileCommands = [
 ];
 
 function wordsOf({ tallies, leased }: ImportPlan, given: Values<typeof importOptions>) {
-  const others = `${counted(tallies.different, 'key')} with another value`;
+  const others = `${counted(tallies.different, 'key')} with a different value`;
   const ofLeases = `${counted(leased, 'key')} had a lease`;
   return {
     runs: [
       `Create ${counted(tallies.missing, 'key')}.`,
       ...(given.overwrite ? [`Overwrite ${others}.`] : []),
-      `Leave ${counted(tallies.same, 'key')} with the same value.`,
+      `Skip ${counted(tallies.same, 'key')} with the same value.`,
     ],
     warnings: [
       ...(tallies.different > 0 && !given.overwrite
-        ? [`This leaves ${others}. To write them too, add --overwrite.`]
+        ? [`This skips ${others}. To write such keys too, add --overwrite.`]
         : []),
       ...(leased === 0
         ? []
@@ -128,7 +128,7 @@ async function follow(batches: AsyncIterable<Imported>, total: number): Promise<
   try {
     for await (last of batches) {
       if (isTerminal('stderr')) showLive([last.outcome]);
-      if (pressed.signal.aborted && keysIn(last.tallies) < total) throw interrupted(last.outcome, 'To go on');
+      if (pressed.signal.aborted && keysIn(last.tallies) < total) throw interrupted(last.outcome, 'To continue');
     }
     return last;
   } finally {
@@ -159,12 +159,12 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
   const aside = `${path}.${process.pid}.part`;
   const pressed = new AbortController();
   const stopListening = onFirstInterrupt(() =>
-    pressed.abort(interrupted('The export was stopped. No file was written.', 'To begin again')),
+    pressed.abort(interrupted('The export was stopped. No file was written.', 'To start again')),
   );
   const file = await createPrivateFile(aside).catch((error: NodeJS.ErrnoException) => {
     stopListening();
     throw new UsageError(
-      `cannot write ${path}: ${error.code === 'ENOENT' ? 'there is no such folder' : error.message}`,
+      `cannot write ${path}: ${error.code === 'ENOENT' ? 'there is no such directory' : error.message}`,
     );
   });
   try {
@@ -177,7 +177,7 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
     await file.sync();
     // Some file systems have no links. Unlike renaming, linking overwrites nothing.
     await link(aside, path).catch(async (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EEXIST') throw new UsageError(`${path} exists already. Choose another name`);
+      if (error.code === 'EEXIST') throw new UsageError(`${path} already exists. Choose another name`);
       await rename(aside, path);
     });
     return last;

@@ -37,8 +37,11 @@ const RUNBOOK = 'synod runbook keys-deleted';
 
 export const keyHistoryCommands = [
   command('kv versions <key>', {
-    about: 'list the versions of a key, also of a deleted one, with time and author, newest first',
-    options: { ...readOptions, '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 } },
+    about: 'list the versions of an existing or deleted key with their time and author, newest first',
+    options: {
+      ...readOptions,
+      '--count <n>': { about: 'maximum number of versions to list', parse: wholeNumber(1, 1000), default: 50 },
+    },
     async run(given, client) {
       const at = { ...(await whereOf(client, given)), key: parseKey(given.key) };
       const history = await historyOf(
@@ -57,8 +60,8 @@ export const keyHistoryCommands = [
     about: 'compare two versions of a key',
     options: {
       ...readNowOptions,
-      '--from <revision>': 'the older one (default: the version before the newer one)',
-      '--to <revision>': 'the newer one (default: now)',
+      '--from <revision>': 'revision of the older version (default: the version before --to)',
+      '--to <revision>': 'revision of the newer version (default: the current version)',
       ...identityOption,
     },
     async run({ key, ...given }, client) {
@@ -79,9 +82,9 @@ export const keyHistoryCommands = [
     },
   }),
   command('kv restore <key>', {
-    about: 'write an earlier value again, or bring back a deleted key',
+    about: 'restore an earlier value of a key, or restore a deleted key',
     options: {
-      '--revision <number>': 'its value at this revision (default: before its last change)',
+      '--revision <number>': "restore the key's value at this revision (default: the value before its last change)",
       ...seenOption,
       ...identityOption,
       ...previewedOptions,
@@ -103,7 +106,7 @@ export const keyHistoryCommands = [
       if (found === null) throw noSuchKey(key, `at revision ${revision}`);
       const seenRevision = newest?.version ? newest.revision : 0;
       const diff = await client.kv.diff({ ...at, from: now.revision, to: revision });
-      const target = seenRevision === 0 ? 'to the deleted key' : `over that of revision ${seenRevision}`;
+      const target = seenRevision === 0 ? 'to the deleted key' : `over the value of revision ${seenRevision}`;
       const runs = [`Write the value of revision ${found.modRevision} ${target}.`];
       const preview = { title: `Restore ${key}`, runs, warnings: leaseWarnings(found, newest), refusals: [], diff };
       const pinned = { '--revision': String(revision), '--seen': String(lastChange) };
@@ -121,7 +124,7 @@ export const keyHistoryCommands = [
       const written = await answered(client, at.clusterId, () => client.kv.restore(order)).catch((error: unknown) => {
         const failure = failureIn(error);
         if (failure.kind !== 'changeUnknown') throw error;
-        const nextStep = `Check the key once a majority works. This repeats the change only if it was not made: ${again(pinned)}`;
+        const nextStep = `Check the key once the cluster has a quorum. This command repeats the change only if it was not applied: ${again(pinned)}`;
         throw new CommandFailure({ ...failure, nextStep });
       });
       printResult(given, { revision: written.revision }, () => `${key} was restored at revision ${written.revision}.`);
@@ -183,5 +186,5 @@ function noEarlier(key: string): never {
 function diffLines(diff: ValueDiff): string[] {
   const { lines, isCut } = diff;
   if (lines.length === 0) return [withoutLines(diff)];
-  return [...lines.map(({ kind, text }) => diffMarks[kind] + text), ...(isCut ? ['… the difference is longer'] : [])];
+  return [...lines.map(({ kind, text }) => diffMarks[kind] + text), ...(isCut ? ['… the diff is truncated'] : [])];
 }

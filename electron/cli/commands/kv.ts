@@ -18,15 +18,17 @@ import { answered, noSuchKey, parseKey, parseRevision, read, readOptions, whereO
 
 const MOST_LISTED = 10_000;
 const NEWLINE = 0x0a;
-const KEYS = String.raw`Keys are typed as they are listed: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
+const KEYS = String.raw`Type keys with the same escapes as in listings: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
 
-export const seenOption = { '--seen <revision>': 'refuse if the key has changed since this revision' };
+export const seenOption = {
+  '--seen <revision>': 'change the key only if it has not been modified since this revision',
+};
 
 export const keyCommands = [
   group('kv', 'read and change the keys of a cluster', KEYS),
   command('kv list [prefix]', {
-    about: 'list keys; a folder is one line',
-    options: { ...readOptions, '--flat': 'list every key, without folders' },
+    about: 'list keys, grouped by prefix like directories',
+    options: { ...readOptions, '--flat': 'list every key instead of grouping keys by prefix' },
     async run(given, client) {
       const where = { ...(await whereOf(client, given)), prefix: parseKey(given.prefix ?? '') };
       const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MOST_LISTED };
@@ -41,7 +43,7 @@ export const keyCommands = [
     },
   }),
   command('kv get <key>', {
-    about: 'print the exact value on stdout, and its revision on stderr',
+    about: "print a key's exact value on stdout, and its revision on stderr",
     options: readOptions,
     async run(given, client) {
       const order = { ...(await whereOf(client, given)), key: parseKey(given.key), valueBytesUpTo: MAX_STORED_BYTES };
@@ -50,19 +52,19 @@ export const keyCommands = [
       const source = `${answer.node} at revision ${answer.revision}`;
       if (found === null) throw noSuchKey(given.key, `according to ${source}`);
       if (given.json) return printJson({ ok: true, ...answer });
-      const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} ends`;
+      const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} expires`;
       note(`version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${source}`);
       await printData(Buffer.from(found.value, 'base64'));
     },
   }),
   command('kv put <key> [value]', {
-    about: 'create a key; with --seen, change one, which keeps its lease',
-    args: { value: 'default: stdin, unchanged; at a terminal, without the final line break' },
+    about: 'create a key, or update an existing key with --seen; an updated key keeps its lease',
+    args: { value: 'value to write (default: read from stdin as is; at a terminal, the final newline is removed)' },
     options: { ...clusterOption, ...seenOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {
       const seenRevision = parseRevision(seen) ?? 0;
       if (value === undefined && sudoPasswordStdin && !process.stdin.isTTY)
-        throw new UsageError('--sudo-password-stdin has read stdin; give the value as an argument');
+        throw new UsageError('--sudo-password-stdin already uses stdin; specify the value as an argument');
       const bytes = value === undefined ? await valueFromStdin(parseKey(key)) : Buffer.from(value);
       return { seenRevision, value: bytes.toString('base64') };
     },
@@ -89,13 +91,13 @@ export const keyCommands = [
     about: 'list keys that contain the text, ignoring case',
     options: {
       ...readOptions,
-      '--prefix <prefix>': 'only keys that start with this',
+      '--prefix <prefix>': 'search only keys with this prefix',
       '--values': 'also search the values',
       '--deleted': 'search the keys deleted since the last compaction',
-      '--count <n>': { about: 'stop after this many', parse: wholeNumber(1, 10_000), default: 1000 },
+      '--count <n>': { about: 'maximum number of keys to list', parse: wholeNumber(1, 10_000), default: 1000 },
     },
     prepare({ text, prefix = '', values: inValues = false, deleted = false }) {
-      if (text === undefined && !deleted) throw new UsageError('give a text to search for, or --deleted');
+      if (text === undefined && !deleted) throw new UsageError('specify the text to search for, or --deleted');
       return { text: parseKey(text ?? ''), prefix: parseKey(prefix), inValues, deleted };
     },
     async run({ count, ...given }, client, search) {
@@ -120,8 +122,11 @@ export const keyCommands = [
     },
   }),
   command('kv sizes [prefix]', {
-    about: 'show the size of each folder, without history',
-    options: { ...readOptions, '--delimiter <text>': { about: 'what ends a folder', default: '/' } },
+    about: 'show the data size under each key prefix, excluding history',
+    options: {
+      ...readOptions,
+      '--delimiter <text>': { about: 'separator used to group keys by prefix', default: '/' },
+    },
     async run({ prefix, delimiter, ...given }, client) {
       const order = { ...(await whereOf(client, given)), prefix: parseKey(prefix ?? ''), delimiter };
       const sizes = await read(client, order.clusterId, () => client.kv.sizes(order));

@@ -19,7 +19,7 @@ export async function revokeBy(
     throw new CommandFailure({
       kind: 'notFound',
       message: [`No lease granted by "${by}" was found.`, ...warnings].join(' '),
-      nextStep: 'Give the exact user, certificate name or address. To see who granted each lease: synod lease list',
+      nextStep: 'Specify the exact user, certificate name or address. To see who granted each lease: synod lease list',
     });
   await agreeToPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
   const state = { lines: [] as string[], isStopped: false };

@@ -30,14 +30,14 @@ import { revokeBy } from './lease-revoke-by.ts';
 
 const listOptions = {
   ...readNowOptions,
-  '--count <n>': { about: 'stop after this many', parse: wholeNumber(1, 100_000), default: 200 },
+  '--count <n>': { about: 'maximum number of entries to list', parse: wholeNumber(1, 100_000), default: 200 },
 };
 
 export const leaseCommands = [
   group('lease', 'list and revoke the leases of a cluster'),
   command('lease list [text]', {
-    about: 'list leases with their time left, keys and grantor, oldest first',
-    args: { text: 'part of an id or a key' },
+    about: 'list leases with their remaining time, their keys and the client that created them, oldest first',
+    args: { text: 'list only leases whose ID or keys contain this text' },
     options: listOptions,
     async run(given, client) {
       const order = { ...(await whereOf(client, given)), text: parseKey(given.text ?? '') };
@@ -49,7 +49,7 @@ export const leaseCommands = [
       printResult(given, { total, leases }, () =>
         total === 0
           ? 'No lease was found.'
-          : grid(['lease', 'time left', 'granted for', 'keys', 'one of them', 'granted by'], rows),
+          : grid(['lease', 'time left', 'granted for', 'keys', 'example key', 'granted by'], rows),
       );
     },
   }),
@@ -73,13 +73,13 @@ export const leaseCommands = [
   command('lease revoke [lease]', {
     about: 'revoke a lease, or all leases of a client; this deletes their keys and releases their locks',
     options: {
-      '--by <name>': 'all leases granted by this user, certificate name or address, or by "NAME at ADDRESS"',
+      '--by <name>': 'revoke all leases granted by this user, certificate name or address, or by "NAME at ADDRESS"',
       ...previewedOptions,
     },
     prepare({ lease, by }): { lease: string } | { by: string } {
       if (lease !== undefined && by === undefined) return { lease };
       if (lease === undefined && by) return { by };
-      throw new UsageError('give either a lease, or a client with --by. "synod lease list" shows both');
+      throw new UsageError('specify either a lease, or a client with --by. "synod lease list" shows both');
     },
     async run(given, client, target) {
       const where = await whereOf(client, given);
@@ -94,8 +94,8 @@ export const leaseCommands = [
     },
   }),
   command('locks [text]', {
-    about: 'show locks and elections, with holder and queue',
-    args: { text: 'part of a name' },
+    about: 'list locks and elections with their holders and waiting clients',
+    args: { text: 'list only locks and elections whose name contains this text' },
     options: listOptions,
     async run(given, client) {
       const order = { ...(await whereOf(client, given)), text: parseKey(given.text ?? ''), placesUpTo: SHOWN_PLACES };
@@ -117,7 +117,8 @@ async function rowsUpTo<Row>(
     const { rows: more, total } = await readPage({ offset, limit: Math.min(MOST_LEASE_ROWS, count - offset) });
     rows.push(...more);
     if (offset + MOST_LEASE_ROWS < Math.min(count, total)) continue;
-    if (total > count) note(`The list stops after ${count} of ${total}. Give a text, or a higher --count.`);
+    if (total > count)
+      note(`The list stops after ${count} of ${total}. Specify text to filter by, or a higher --count.`);
     return { rows, total };
   }
 }
@@ -127,13 +128,13 @@ function parseLease(id: string): string {
   const hex = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(id)?.[1];
   if (hex !== undefined) return hex.toLowerCase().padStart(16, '0');
   if (/^[1-9]\d{16,18}$/.test(id)) return leaseText(BigInt(id));
-  throw new UsageError(`"${id}" is not a lease. "synod lease list" prints their ids`);
+  throw new UsageError(`"${id}" is not a lease ID. "synod lease list" prints the IDs`);
 }
 
 async function leaseOf(client: EngineClient, asked: Where & { lease: string }, ask: Asking) {
   const { found, ...rest } = await ask(client, asked.clusterId, () => client.leases.get(asked));
   if (found !== null) return { found, ...rest };
-  const message = `There is no lease ${asked.lease}. It may have ended.`;
+  const message = `There is no lease ${asked.lease}. It may have expired or been revoked.`;
   throw new CommandFailure({ kind: 'notFound', message, nextStep: 'For a list of leases: synod lease list' });
 }
 
@@ -159,5 +160,5 @@ function lockTable(locks: readonly ListedLock[]): Lines {
     }),
     ...(waiting > queue.length ? [['', '', `${waiting - queue.length} more waiting`, '', '', '', '', '']] : []),
   ]);
-  return grid(['name', 'kind', 'place', 'lease', 'time left', 'asked at revision', 'value', 'client'], rows);
+  return grid(['name', 'kind', 'position', 'lease', 'time left', 'requested at revision', 'value', 'client'], rows);
 }

@@ -15,25 +15,27 @@ import { portNumber, whyOption, yesOption } from '../options.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
-Shows the steps and the quorum, then asks; --yes also accepts write downtime and deleted data.
-After an interruption, run it again. Exit codes: 1 refused or failed, 2 only shown.`;
-const node = 'its name, id or host';
+The command shows the steps and their effect on the quorum, then asks for confirmation. --yes
+also accepts any write downtime and data deletion. If the command is interrupted, run it again.
+Exit codes: 1 refused or failed; 2 preview only.`;
+const node = 'name, ID or host of the node';
 const changeOptions = {
   ...yesOption,
-  '--confirm <node>': "with --yes: only if it is this node's data that is deleted",
+  '--confirm <node>': 'with --yes, proceed only if the data to be deleted belongs to this node',
   '--accept-outage': { about: 'included in --yes', isHidden: true },
   ...whyOption,
 };
 const newNodeOptions = {
-  '--data-dir <folder>': 'folder for the data (default: the standard folder)',
-  '--peer-port <port>': portNumber("default: the other nodes'"),
-  '--client-port <port>': portNumber("default: the other nodes'"),
+  '--data-dir <folder>':
+    "data directory for the node (default: the standard location for the cluster's installation mode)",
+  '--peer-port <port>': portNumber('peer port of the new node (default: same as the other nodes)'),
+  '--client-port <port>': portNumber('client port of the new node (default: same as the other nodes)'),
   ...changeOptions,
 };
 
 export const memberCommands = [
   command('cluster add-node <cluster> <host>', {
-    about: 'add a node; it votes once it has caught up',
+    about: 'add a node, which becomes a voter once it has caught up',
     options: newNodeOptions,
     notes,
     run: (given, client) => changeMembers(given, client, (at) => ({ kind: 'add', ...newNode(at, given) })),
@@ -47,10 +49,16 @@ export const memberCommands = [
   }),
   command('cluster replace-node <cluster> <node> <host>', {
     about: 'replace a node that is dead or has damaged data',
-    args: { node, host: "for the new node; on the same host, ports and folder default to the old node's" },
+    args: {
+      node,
+      host: "host for the new node; on the same host, the old node's ports and data directory are the defaults",
+    },
     options: {
       ...newNodeOptions,
-      '--standard-data-dir': { about: 'use the standard folder also on the same host', conflicts: ['dataDir'] },
+      '--standard-data-dir': {
+        about: 'use the standard data directory even if the new node is on the same host',
+        conflicts: ['dataDir'],
+      },
     },
     notes,
     run: (given, client) =>
@@ -62,7 +70,7 @@ export const memberCommands = [
       })),
   }),
   command('cluster move-node <cluster> <node>', {
-    about: "move a node's data to another folder; the node is stopped meanwhile",
+    about: "move a node's data to another directory; the node is stopped during the move",
     args: { node },
     options: { '--data-dir <folder>': newNodeOptions['--data-dir <folder>'], ...changeOptions },
     notes,
@@ -91,7 +99,7 @@ function oldNode({ fleet, cluster }: Named, text: string) {
   if (found) return { clusterId: cluster.clusterId, nodeId: found.nodeId };
   const hostOf = (node: { hostId: string }) => fleet.hosts.find((host) => host.hostId === node.hostId)?.name;
   const known = all.map((node) => `${node.name} (${hostOf(node)})`).join(', ');
-  throw new UsageError(`no node "${text}" in ${cluster.name}. There are: ${known}.`);
+  throw new UsageError(`no node "${text}" in ${cluster.name}. Available nodes: ${known}.`);
 }
 
 async function changeMembers(
@@ -106,7 +114,7 @@ async function changeMembers(
   );
   if (changed !== undefined) refuseOtherName(given, changed.name);
   else if (given.confirm !== undefined)
-    throw new UsageError('--confirm names a node to delete, and add-node deletes none');
+    throw new UsageError('--confirm names a node to delete, but add-node does not delete any node');
   const preview = await client.clusters.previewMembers(change);
   const deleted = change.kind === 'move' ? undefined : changed;
   await agreeToPreview(given, preview, {

@@ -11,7 +11,7 @@ import { clusterOption, wholeNumber, yesOption } from '../options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
-  { word: 'stop', kind: 'nodeStop', what: 'stop a node; it stays stopped' },
+  { word: 'stop', kind: 'nodeStop', what: 'stop a node; it is not restarted automatically' },
   { word: 'restart', kind: 'nodeRestart', what: 'stop and start a node' },
   { word: 'kill', kind: 'nodeKill', what: 'kill a node with SIGKILL; its service manager restarts it' },
 ] as const satisfies readonly { word: string; kind: Action['kind']; what: string }[];
@@ -33,7 +33,10 @@ export const nodeCommands = [
   ),
   command('node log <node>', {
     about: "print the last lines of a node's logs",
-    options: { '--lines <n>': { about: 'how many', parse: wholeNumber(1, 2000), default: 50 }, ...clusterOption },
+    options: {
+      '--lines <n>': { about: 'number of log lines to print', parse: wholeNumber(1, 2000), default: 50 },
+      ...clusterOption,
+    },
     async run(given, client) {
       const { nodeId } = findNode(await observedCluster(client, given.cluster), given.node);
       const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
@@ -41,7 +44,7 @@ export const nodeCommands = [
     },
   }),
   command('failover <node>', {
-    about: 'make a node the leader',
+    about: 'transfer leadership to a node',
     options,
     async run(given, client) {
       const cluster = await observedCluster(client, given.cluster);

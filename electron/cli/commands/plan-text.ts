@@ -20,7 +20,7 @@ export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, stat
 
 export function noteOnlyKeys(cluster: string): void {
   const hints = hintsFor({ remedies: [{ kind: 'saveKeys', cluster }] });
-  note('This computer has the only copy of its keys.', ...indented(hints));
+  note("This computer has the only copy of the cluster's CA key.", ...indented(hints));
 }
 
 export function describePlan(plan: ClusterPlan): Lines {
@@ -40,7 +40,7 @@ export function describeFilePlan(plan: FilePlan): Lines {
   const { name, newHosts, steps, onHosts, deletes } = plan;
   const notes = notesOf({ ...plan, warnings: [...describeSecretFiles(plan), ...plan.warnings] });
   if (plan.refusals.length > 0) return notes;
-  if (hasNothingToDo(plan)) return [...notes, `Nothing to do: ${name} is as the file describes it.`];
+  if (hasNothingToDo(plan)) return [...notes, `Nothing to do: ${name} already matches the file.`];
   return [
     newHosts.map(
       ({ name: host, login, fingerprint }) =>

@@ -23,12 +23,16 @@ import { commaList, yesOption } from '../options.ts';
 import { applyFromFile, applyOptions, fileOption, planFromFile } from './cluster-file.ts';
 import { checkPlan, describePlan, noteOnlyKeys } from './plan-text.ts';
 
-const notes = 'Exit codes: 0 nothing to do, or applied; 1 failed; 2 changes are pending; 3 refused; 64 wrong use.';
+const notes = 'Exit codes: 0 applied, or nothing to do; 1 failed; 2 changes are pending; 3 refused; 64 usage error.';
 
 export const planCommands = [
   command('cluster create <name>', {
-    about: 'create a cluster with a node on each host; after a failure, run it again',
-    options: { ...newClusterOptions, '--hosts <hosts>': { ...commaList('its hosts'), isRequired: true }, ...yesOption },
+    about: 'create a cluster with one node on each host; if the command fails, run it again to continue',
+    options: {
+      ...newClusterOptions,
+      '--hosts <hosts>': { ...commaList("hosts that will run the cluster's nodes"), isRequired: true },
+      ...yesOption,
+    },
     prepare: (given) => parseName(given.name),
     async run(given, client, name) {
       const { fleet, existing } = await findDescribed(client, name, given);
@@ -50,7 +54,7 @@ export const planCommands = [
     engine: 'none',
     run({ file, ...given }) {
       if (file && given.flags.length > 1)
-        throw new UsageError('--file describes the whole cluster: give no other option with it');
+        throw new UsageError('--file describes the whole cluster and cannot be combined with other options');
       if (file) return planFromFile({ ...given, file });
       return withEngine(given, async (client) => {
         const name = await nameOf(client, given.cluster);

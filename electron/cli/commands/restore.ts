@@ -32,7 +32,7 @@ import { describeContent, generationOption } from './backup.ts';
 
 const inPlaceOptions = { ...consentOptions('name'), ...whyOption };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
-const asNewOptions = { '--name <name>': 'name of a new cluster', ...newClusterOptions };
+const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
 const restoreOptions = {
   ...intoOptions,
   ...asNewOptions,
@@ -50,32 +50,36 @@ interface Opened {
 
 export const restoreCommands = [
   command('cluster restore [file]', {
-    about: 'restore a backup or a moment into a cluster, or as a new one',
+    about: 'restore a backup or a point in time into an existing or new cluster',
     args: {
-      file: 'from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; for a moment, its store',
+      file: 'a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; for a point-in-time restore, the backup destination',
     },
     options: restoreOptions,
     notes: `
-Checks the file, then restores keys, leases, users and roles. The revision is raised and
-the history compacted, so that clients read again. After an interruption, run it again.
+The command verifies the backup, then restores keys, leases, users and roles. It raises the
+revision and compacts the history, so that clients reload their data. If the command is
+interrupted, run it again.
 
---at and --revision replay the log in the backups' store, on this computer. "backup list"
-shows the periods that can be restored. The store is the cluster's own, unless you give
-a URL of S3, HOST:/FOLDER or a local folder in place of the file.
+--at and --revision perform a point-in-time restore by replaying the archived log on this
+computer. "backup list" shows the periods that can be restored. The log is read from the
+cluster's backup destination, unless you specify an S3 URL, HOST:/DIRECTORY or a local
+directory instead of a file.
 
---into keeps hosts, ports, certificates and settings, and sets the present data aside for
-"cluster undo-restore". It asks first; exit code 2: only shown.
+--into keeps the cluster's hosts, ports, certificates and settings, and sets the current data
+aside for "cluster undo-restore". It asks for confirmation. Exit code 2 means that only a
+preview was shown.
 
---name and --hosts create a cluster with a new id and certificates. There, --bump-revision 0
-keeps revision and history, and "cluster create" continues without the file.`,
+--name and --hosts create a cluster with a new ID and new certificates. For a new cluster,
+--bump-revision 0 keeps the revision and history, and "cluster create" can resume an
+interrupted restore without the file argument.`,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)
-        throw new UsageError('give a backup, or a moment with --at or --revision');
+        throw new UsageError('specify a backup, or a point in time with --at or --revision');
       // A single backup needs no source cluster, so there --cluster can only mean the cluster to restore into.
       const isInto = target === null && given.cluster !== undefined;
       if (isInto && (given.into ?? given.name) !== undefined)
-        throw new UsageError('beside --into or --name, --cluster needs --at or --revision');
+        throw new UsageError('when combined with --into or --name, --cluster needs --at or --revision');
       const inPlace = isInto ? given.cluster : given.into;
       refuseMixed(inPlace, given);
       return { target, inPlace, revisionBump: parseBump(given, inPlace), name: inPlace ?? parseName(given.name ?? '') };
@@ -109,32 +113,33 @@ keeps revision and history, and "cluster create" continues without the file.`,
       note(describeMoment(manifest, utcTime) ?? describeContent(manifest));
       if ('replayed' in manifest) note(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
       if (revisionBump > 0)
-        note(`${name} begins at revision ${manifest.revision + revisionBump}; earlier ones are compacted.`);
+        note(`${name} starts at revision ${manifest.revision + revisionBump}; earlier revisions are compacted.`);
       const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
       printOutcome(given, await follow(client, operationId, goOn), { clusterId, manifest });
     },
   }),
   command('cluster undo-restore <cluster>', {
-    about: 'go back to the data from before a restore in place or a recovery',
+    about: 'roll back to the data from before an in-place restore or a recovery',
     options: { ...generationOption, ...inPlaceOptions },
-    notes: 'Raises the revision again, and sets the present data aside. Exit code 2: only shown.',
+    notes:
+      'The command raises the revision again and sets the current data aside.\nExit code 2 means that only a preview was shown.',
     run: ({ generation = null, ...given }, client) =>
       restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
   }),
   command('cluster set-aside <cluster>', {
     about: 'list the data that restores and recoveries have set aside',
-    options: { '--delete': "delete the members' copies for good", ...inPlaceOptions },
+    options: { '--delete': 'permanently delete the data that was set aside on the current members', ...inPlaceOptions },
     prepare(given) {
       if (!given.delete && given.flags.length > 0) throw new UsageError('--yes, --confirm and --why need --delete');
     },
     async run(given, client) {
       const { clusterId, name } = await storedCluster(client, given.cluster);
       refuseOtherName(given, name);
-      const setAside = await waitingFor('asking the hosts', client.restores.setAside({ clusterId }));
+      const setAside = await waitingFor('querying the hosts', client.restores.setAside({ clusterId }));
       if (!given.delete) return printResult(given, setAside, () => describeSetAside(setAside, name));
       const generations = setAside.generations.map(({ generation }) => generation);
       const which = generations.length === 0 ? '' : ` (generation ${listed(generations)})`;
-      const what = `This deletes the data that was set aside in ${name}${which}. You cannot go back to it afterwards.`;
+      const what = `This deletes the data that was set aside in ${name}${which}. You cannot roll back to it afterwards.`;
       await notePlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
       await agree(given, { what, names: [name] });
       const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
@@ -142,17 +147,21 @@ keeps revision and history, and "cluster create" continues without the file.`,
     },
   }),
   command('cluster recover <cluster>', {
-    about: 'serve again after a majority of the nodes is lost for good',
+    about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
-      '--without <nodes>': commaList('leave out these nodes; their disks are used unless logs differ'),
-      '--accept-loss': 'go on even if no present data is left, or if what only a running node has cannot be saved',
+      '--without <nodes>': commaList(
+        "exclude these nodes from the recovered cluster; their data is still read unless the nodes' logs differ",
+      ),
+      '--accept-loss':
+        'continue even if no current data is left, or if data held only by a running node cannot be saved',
       ...inPlaceOptions,
     },
     notes: `
-Reads every disk that is left, and shows what may be lost. The nodes whose hosts answer
-then serve with the same endpoints and certificates; their old data is set aside. The others
-are refused from then on. It stops if a lost host answers before the nodes have served.
-After an interruption, run it again, or "cluster abandon". Exit code 2: only shown.`,
+The command reads every remaining disk and shows which data may be lost. The nodes on reachable
+hosts then resume service with the same endpoints and certificates, and their old data is set
+aside. All other nodes are rejected from then on. The recovery stops if a lost host responds
+before the recovered nodes have served clients. If the command is interrupted, run it again or
+run "cluster abandon". Exit code 2 means that only a preview was shown.`,
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
       const { clusterId, name } = cluster;
@@ -161,7 +170,7 @@ After an interruption, run it again, or "cluster abandon". Exit code 2: only sho
       const preview = await waitingFor('reading the disks', client.recoveries.preview({ clusterId, without }));
       if (preview.refusals.length === 0 && (isAgreed(given) || !given.json))
         print(describeLoss(preview), isAgreed(given) ? 'stderr' : 'stdout');
-      const what = `This gives up the other nodes of ${name}, and what only they have.`;
+      const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
       await agreeToPreview(given, preview, { what, names: [name], refusalsAdvise: true });
       const started = client.recoveries.run({
         clusterId,
@@ -182,10 +191,11 @@ After an interruption, run it again, or "cluster abandon". Exit code 2: only sho
 function refuseMixed(into: string | undefined, { name, hosts, flags }: Given<typeof restoreOptions>): void {
   const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
   const stray = flags.find((flag) => foreign.has(flag));
-  if (stray && into) throw new UsageError(`${stray} describes a new cluster, and --into keeps everything but the data`);
+  if (stray && into)
+    throw new UsageError(`${stray} applies only to a new cluster; --into keeps everything but the data`);
   if (stray) throw new UsageError(`${stray} needs --into`);
   if (!into && !(name && hosts))
-    throw new UsageError('give --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
+    throw new UsageError('specify --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
 }
 
 function parseBump({ bumpRevision: text }: Values<typeof restoreOptions>, into: string | undefined): number {
@@ -220,7 +230,7 @@ function describeSetAside({ generations, unknownOn }: SetAside, cluster: string)
         `  ${node} on ${host}${isFormer ? ', a former member' : ''}: ${path}, ${formatBytes(bytes)}`,
     ),
   ]);
-  const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${listed(unknownOn)}: no answer.`];
+  const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${listed(unknownOn)}: no response.`];
   const save = ['cluster', 'backup', cluster, '--generation', String(generations[0]?.generation), '--to', 'FILE'];
   if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${commandLine(save)}`];
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];

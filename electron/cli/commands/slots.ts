@@ -12,8 +12,8 @@ import { clusterOption, wholeNumber } from '../options.ts';
 import { grid } from '../table.ts';
 
 export const slotsCommand = command('slots [slot]', {
-  about: "show the Paxos log on each node's disk, and which slots are chosen",
-  args: { slot: { about: 'show this one with its value (default: list the last slots)', parse: slotNumber } },
+  about: "show the Paxos log on each node's disk, and which slots are chosen (committed)",
+  args: { slot: { about: 'log slot to show with its value (default: list the latest slots)', parse: slotNumber } },
   options: {
     ...clusterOption,
     '--from <slot>': { about: 'first slot to show', parse: slotNumber },
@@ -21,7 +21,7 @@ export const slotsCommand = command('slots [slot]', {
   },
   prepare({ slot, from, flags }) {
     if (slot && (from || flags.includes('--count')))
-      throw new UsageError('give either one slot, or --from and --count');
+      throw new UsageError('specify either one slot, or --from and --count');
   },
   async run({ slot, from = null, count, ...given }, client) {
     const { clusterId } = await observedCluster(client, given.cluster);
@@ -68,9 +68,9 @@ function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): Lines {
     `slot ${row.slot}: ${row.judgement.reason}`,
     grid(['node', 'has', ''], cells),
     value === null
-      ? 'None of the nodes that answer has an undamaged copy of the value.'
+      ? 'None of the responding nodes has an undamaged copy of the value.'
       : describeValue(value).map((line, at, all) => (at === all.length - 1 ? `${line} (from ${valueFrom})` : line)),
-    ...(value?.kind === 'command' ? ['This is the request. Its result is in the keys.'] : []),
+    ...(value?.kind === 'command' ? ['The log contains only the request. To see its result, read the keys.'] : []),
   ];
 }
 

@@ -40,7 +40,7 @@ const REDRAW_MS = 900;
 
 export const statusCommands = [
   command('cluster list', {
-    about: 'list all clusters with nodes, leader and health',
+    about: 'list all clusters with their nodes, leader and health',
     engine: 'reading',
     async run(given, client) {
       const clusters = await probedClusters(client, undefined);
@@ -49,14 +49,17 @@ export const statusCommands = [
   }),
   ...(['cluster status [cluster]', 'status [cluster]'] as const).map((usage) =>
     command(usage, {
-      about: 'show leader, health and progress of all nodes',
+      about: "show a cluster's leader and health, and each node's replication progress",
       options: {
-        '--exit-code': "exit with the worst cluster's health",
-        '--watch': { about: 'update until Ctrl-C; with --json, one object per line', conflicts: ['exitCode'] },
+        '--exit-code': 'set the exit code according to the least healthy cluster',
+        '--watch': {
+          about: 'keep updating the status until Ctrl-C; with --json, print one object per line',
+          conflicts: ['exitCode'],
+        },
       },
       notes: `
-With --exit-code: 0 healthy; 3 impaired, but writes work; 4 writes have stopped, or no
-client gets through; 5 unknown, starting, or there is no cluster.`,
+Exit codes with --exit-code: 0 healthy; 3 impaired, but writes work; 4 writes have stopped, or
+no client is being served; 5 health is unknown, the cluster is starting, or there is no cluster.`,
       engine: 'none',
       run(given) {
         const show = async (client: ReadingClient): Promise<void> => {
@@ -155,12 +158,12 @@ function reachedBy({ clients }: ClusterView, memberSlot: number): string | null 
   const states = (clients?.paths ?? []).filter(({ to }) => to === memberSlot).map(({ state }) => state);
   const count = (isCounted: (state: PathState) => boolean) => states.filter(isCounted).length;
   const [ok, broken, closed] = [count((one) => one === 'ok'), count(isBroken), count((one) => one === 'notWatched')];
-  if (ok + broken === 0) return closed === 0 ? null : 'not watched';
-  return `${ok} of ${ok + broken}${closed === 0 ? '' : `, ${closed} not watched`}`;
+  if (ok + broken === 0) return closed === 0 ? null : 'not monitored';
+  return `${ok} of ${ok + broken}${closed === 0 ? '' : `, ${closed} not monitored`}`;
 }
 
 function conditionOf({ condition, standing, isVouchedFor }: NodeView): string {
-  if (isVouchedFor) return 'works, say its peers';
+  if (isVouchedFor) return 'working, according to peers';
   return standing === 'voter' ? condition : `${condition}, ${standing}`;
 }
 
@@ -168,7 +171,7 @@ function keysLine({ keys, name }: ClusterView): string[] {
   if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
   if (keys?.authorityKey !== 'onlyHere') return [];
   const command = commandLine(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
-  return [`keys: this computer has the only copy; export them: ${command}`];
+  return [`keys: this computer has the only copy of the CA key; export it: ${command}`];
 }
 
 function notAppliedLines(cluster: ClusterView): string[] {
@@ -190,7 +193,7 @@ function backupLines({ name, backups }: ClusterView): string[] {
   }
   const { lastAtUnixMs: last, trouble } = backups;
   const age = last ? `${formatDuration(Math.max(1000, roughly(Date.now() - last)))} ago` : 'unknown';
-  const line = `backups: ${last === null ? 'none yet' : `last good one ${age}`}; ${describeInEffect(backups)}`;
+  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeInEffect(backups)}`;
   if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
   return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
 }
@@ -198,7 +201,7 @@ function backupLines({ name, backups }: ClusterView): string[] {
 function lossLines(cluster: ClusterView): string[] {
   const { name, backups: { loss, isLogSent, problem, trouble } = {} } = cluster;
   if (loss === undefined) return [];
-  const line = `a loss of all hosts would cost ${describeLoss(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; the log follows the backups' : ''}`;
+  const line = `data at risk if all hosts are lost: ${describeLoss(loss, Date.now())}${isLogSent && !trouble && loss.kind === 'since' ? '; log archiving is on' : ''}`;
   if (problem && problem.text !== trouble?.text) return [line, `  ${problem.text} ${problem.nextStep}`];
   if (!couldSendLog(cluster)) return [line];
   return [
@@ -209,7 +212,9 @@ function lossLines(cluster: ClusterView): string[] {
 
 function largeWritesLine({ nodes }: ClusterView): string[] {
   const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
-  return wereMade ? ['large writes: were made, so there is no way back to a release without them'] : [];
+  return wereMade
+    ? ['large writes: used, so the cluster cannot be downgraded to a release that does not support them']
+    : [];
 }
 
 function alertsLine({ alerts }: ClusterView): string[] {

@@ -27,13 +27,13 @@ import { findIncident, timeZone } from './incident.ts';
 
 const variantsOption = {
   '--with <changes>': repeated(
-    `a variant, such as nodes=5,election-timeout=1s, of ${variantKeys.join(', ')} (default: more nodes, other timeouts and leaders)`,
+    `variant to simulate, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: variants with more nodes, other timeouts and other leaders)`,
   ),
 };
 
 export const whatIfCommands = [
   command('drill what-if <drill>', {
-    about: 'simulate a drill with other settings and layouts',
+    about: 'simulate a drill with different settings and cluster layouts',
     args: drillArgument,
     options: { ...drillOptions, ...variantsOption },
     async run(given, client) {
@@ -44,8 +44,11 @@ export const whatIfCommands = [
     },
   }),
   command('incident what-if <id>', {
-    about: 'simulate an incident with other settings and layouts, and compare the write downtime',
-    options: { ...variantsOption, '--seed <number>': { about: 'default: 1', parse: wholeNumber(0, MAX_SEED) } },
+    about: 'simulate an incident with different settings and cluster layouts, and compare the write downtime',
+    options: {
+      ...variantsOption,
+      '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: wholeNumber(0, MAX_SEED) },
+    },
     async run({ seed = 1, ...given }, client) {
       const drill = await imitate(client, given.id);
       const { name: source, text, clusterId, speed } = drill;
@@ -55,11 +58,11 @@ export const whatIfCommands = [
     },
   }),
   command('incident drill <id>', {
-    about: 'print the drill that imitates an incident, and what it leaves out',
+    about: 'print a drill that imitates an incident, and list the aspects that it cannot reproduce',
     options: {
-      '--out <file>': 'write it to this file instead',
-      '--save': 'save it in this console instead, as incident-ID',
-      '--replace': 'overwrite that file or saved drill',
+      '--out <file>': 'write the drill to this file instead of printing it',
+      '--save': 'save the drill in this console as incident-ID instead of printing it',
+      '--replace': 'overwrite an existing file or saved drill',
     },
     async run({ out, save, replace = false, ...given }, client) {
       const drill = await imitate(client, given.id);
@@ -79,9 +82,13 @@ export const whatIfCommands = [
 ];
 
 async function askWhatIf(client: EngineClient, question: WhatIfQuestion, changes: string[] | undefined) {
-  if (changes && changes.length > MAX_VARIANTS) throw new UsageError(`give --with ${MAX_VARIANTS} times at most`);
+  if (changes && changes.length > MAX_VARIANTS)
+    throw new UsageError(`--with can be specified at most ${MAX_VARIANTS} times`);
   const variants = changes?.map(readVariant);
-  const { answers, limits } = await waitingFor('the simulator', client.drills.whatIf({ ...question, variants }));
+  const { answers, limits } = await waitingFor(
+    'running the simulator',
+    client.drills.whatIf({ ...question, variants }),
+  );
   const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
   return {
     result: { ok: answers.every(({ figures }) => figures !== null), seed: question.seed, answers, limits },
@@ -111,10 +118,11 @@ async function imitate(client: EngineClient, id: string) {
     new FailureError({
       kind: 'notImitated',
       message: [`No drill can imitate incident ${id}.`, ...reasons].join(' '),
-      nextStep: `Write one by hand. For an example: ${asCalled('synod drill show leader-alone')}`,
+      nextStep: `Write a drill manually. For an example: ${asCalled('synod drill show leader-alone')}`,
     });
-  if (cluster === undefined) throw impossible('It belongs to no cluster of the fleet, so there are no recordings.');
-  if (!period) throw impossible('There are no faults for certificates and backups.');
+  if (cluster === undefined)
+    throw impossible('The incident does not belong to a cluster in the fleet, so there are no recordings.');
+  if (!period) throw impossible('Certificate and backup problems cannot be injected as faults.');
   const imitation = await client.drills.imitate({
     period: { ...period, timeZone: timeZone() },
     incidentId: incident.incidentId,

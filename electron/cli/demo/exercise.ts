@@ -39,7 +39,7 @@ export async function exercise(client: EngineClient): Promise<ExerciseResult> {
     await writer.stop();
     const writesLost = (await cluster.lost(writer.acknowledged, PATIENCE_MS)).length;
     note(
-      `${writer.acknowledged.size} writes acknowledged, ${writer.unknownOutcomes} without an answer, ${writesLost} lost.`,
+      `${writer.acknowledged.size} writes acknowledged, ${writer.unknownOutcomes} without a response, ${writesLost} lost.`,
     );
     return { writesAcknowledged: writer.acknowledged.size, writesLost, failover, kill, partition };
   } finally {
@@ -51,7 +51,7 @@ export async function exercise(client: EngineClient): Promise<ExerciseResult> {
 async function exerciseFailover(client: EngineClient, cluster: DemoCluster, writer: Writer) {
   const from = await cluster.leaderAmong(cluster.nodes, 0n, PATIENCE_MS);
   const target = other(cluster, from.node);
-  note(`Moving leadership from ${from.node.name} to ${target.name}.`);
+  note(`Transferring leadership from ${from.node.name} to ${target.name}.`);
   const startedAtMs = performance.now();
   await act(client, { kind: 'failover', clusterId: cluster.clusterId, target: target.nodeId }, { yes: true });
   const to = await cluster.leaderAmong(cluster.nodes, from.ballot, PATIENCE_MS);
@@ -94,7 +94,7 @@ async function exercisePartition(client: EngineClient, cluster: DemoCluster, wri
   const successor = await cluster.leaderAmong(others, leader.ballot, PATIENCE_MS);
   await writer.progress(STEADY_WRITES, PATIENCE_MS);
   const unavailableMs = writer.longestGapMs(startedAtMs);
-  note(`${successor.node.name} is the new leader. Healing.`);
+  note(`${successor.node.name} is the new leader. Healing the partition.`);
   const healStartedAtMs = performance.now();
   await act(client, { kind: 'healAll', clusterId: cluster.clusterId }, { yes: true });
   await Promise.all(cluster.nodes.map((node) => cluster.level(node, PATIENCE_MS)));

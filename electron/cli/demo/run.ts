@@ -146,7 +146,7 @@ function sayHowToUse(
   endpoints: readonly string[],
   tls: { ca: string; cert: string; key: string } | null,
 ): void {
-  note('To use the command line with this cluster, name its state folder. For example:');
+  note('To use the command line with this cluster, specify its state directory. For example:');
   note(`  SYNOD_STATE=${shellQuote(stateDir)} synod cluster status`);
   note(`Endpoints for etcd clients: ${endpoints.join(', ')}. For example:`);
   note(`  ${etcdctlCall({ endpoints, tls })}`);

@@ -10,8 +10,9 @@ export function relaxClusterArgument(command: Command): void {
   const mustBeNamedWithYes = cluster.required && others.length === 0 && hasOption('--confirm');
   const required = others.filter((one) => one.required);
   command.usage(command.usage().replace('<cluster>', '[cluster]'));
-  command.addOption(new Option('--cluster <cluster>', 'name or id of the cluster').hideHelp());
-  cluster.description ||= 'name or id, which --cluster takes too (default: the only cluster)';
+  command.addOption(new Option('--cluster <cluster>', 'name or ID of the cluster').hideHelp());
+  cluster.description ||=
+    'name or ID of the cluster, also accepted as --cluster; optional if there is only one cluster';
   for (const one of command.registeredArguments) one.required = false;
 
   command.hook('preAction', () => {
@@ -20,7 +21,8 @@ export function relaxClusterArgument(command: Command): void {
     const named = words.length > (option === undefined ? required : others).length ? words.shift() : option;
     const missing = required[words.length];
     if (missing !== undefined) command.error(`missing required argument '${missing.name()}'`);
-    if (option !== undefined && named !== option) command.error(`two clusters are named: '${named}' and '${option}'`);
+    if (option !== undefined && named !== option)
+      command.error(`two clusters were specified: '${named}' and '${option}'`);
     if (named === undefined && mustBeNamedWithYes && yes && confirm === undefined)
       command.error('with --yes, this command needs the name of the cluster');
     command.processedArgs = [named, ...words];
