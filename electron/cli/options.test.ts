@@ -93,5 +93,5 @@ it('refuses invalid fingerprints and says what to give', () => {
     .replace(/..(?=.)/g, '$&:');
   expect(() => parseFingerprint(`MD5:${md5}`)).toThrow(/MD5 fingerprint\. Specify "SHA256:"/);
   expect(() => parseFingerprint(md5)).toThrow(/an MD5 fingerprint/);
-  expect(() => parseFingerprint(bare.slice(1))).toThrow(/^Specify "SHA256:" and 43 characters/);
+  expect(() => parseFingerprint(bare.slice(1))).toThrow(/^Specify "SHA256:" followed by 43 characters/);
 });
