@@ -58,7 +58,7 @@ describe('the channel', () => {
     expect((await agent.refusal('start', { nodeId: '../../etc' })).message).toMatch(/'start' .* nodeId/);
     expect((await agent.refusal('logTail', { nodeId, lines: 0 })).message).toMatch(/lines/);
     expect(await agent.refusal('start', { nodeId })).toMatchObject({ kind: 'notFound' });
-    expect(agent.stderr).toMatch(/ignored a line that is no request/);
+    expect(agent.stderr).toMatch(/ignored a line that is not a request/);
   });
 
   it('closes on a line over 1 MiB', async () => {
@@ -201,7 +201,7 @@ describe('remove', () => {
     renameSync(join(home.path, '.synod'), join(home.path, 'real-synod'));
     symlinkSync(join(home.path, 'real-synod'), join(home.path, '.synod'));
     const behind = await agent.refusal('remove', { nodeId: other, confirmNodeId: other });
-    expect(behind.message).toMatch(/by a symbolic link/);
+    expect(behind.message).toMatch(/through a symbolic link/);
     expect(existsSync(home.nodeDir(other))).toBe(true);
   });
 });

@@ -74,7 +74,7 @@ it('keeps the node running if the supervisor of an upgrade cannot start, and res
   const release = join(home.path, 'broken.cjs');
   writeFileSync(release, 'process.exit(1)');
   upgradeTo(release);
-  await expect(agent.call('restart', { nodeId })).rejects.toThrow('the supervisor ended with exit code 1');
+  await expect(agent.call('restart', { nodeId })).rejects.toThrow('the supervisor exited with exit code 1');
   expect(home.processes()).toEqual([pid]);
   upgradeTo(standInRelease);
   expect((await agent.call('restart', { nodeId })).pid).not.toBe(pid);
@@ -98,7 +98,7 @@ it('starts a killed node again at once, whoever killed it', async () => {
   process.kill(second, 'SIGKILL');
   await until('a third process', () => agent.latest(nodeId)?.service.restarts === 2 && answeringPid());
   expect(home.processes('run')).toHaveLength(1);
-  expect((await agent.call('logTail', { nodeId, lines: 50 })).lines.join('\n')).toMatch(/ended by SIGKILL/);
+  expect((await agent.call('logTail', { nodeId, lines: 50 })).lines.join('\n')).toMatch(/terminated by SIGKILL/);
 });
 
 it('ends a node that ignores SIGTERM', async () => {
@@ -148,9 +148,7 @@ it('starts a node again that was killed from outside more often than a crash loo
 it('does not start a node again that calls its configuration bad', async () => {
   home.behave(nodeId, 'exit 2');
   const refusal = await agent.refusal('start', { nodeId });
-  expect(refusal.message).toMatch(
-    /exited with code 2 \(badConfig\), with which it says that starting it again cannot help/,
-  );
+  expect(refusal.message).toMatch(/exited with code 2 \(badConfig\), which means that a restart cannot help/);
   expect(refusal.exitReason).toBe('badConfig');
   expect(refusal.message.match(/behaviour/g), 'its last words').toHaveLength(1);
   const lines = (await agent.call('logTail', { nodeId, lines: 50 })).lines;

@@ -117,10 +117,10 @@ test('a deleted namespace of 150 objects comes back and stays, and no other key 
   const time = listed.match(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g)?.at(-2);
   const typed = undo.replace(/--to '.*?'/, `--to '${time}'`);
   const { said: undone } = await site.run(typed);
-  expect(undone, listed).toContain('151 keys brought back');
+  expect(undone, listed).toContain('151 keys recreated');
   expect(undone).toContain('The earlier values come from the archived log.');
   // Events have leases.
-  for (const line of undone.match(/Left alone.*/g) ?? []) expect(line).not.toMatch(/\/registry\/(?!events\/)/);
+  for (const line of undone.match(/Skipped: .*/g) ?? []) expect(line).not.toMatch(/\/registry\/(?!events\/)/);
   const revision = /--revision (\d+) /.exec(undone)?.[1];
   const written = await site.succeeds(`synod --json kv changes --revision ${revision} --count 1 --identity age.key`);
   expect(JSON.parse(written)).toMatchObject({ changes: [{ puts: 151, deletes: 0 }] });
@@ -136,7 +136,7 @@ test('a deleted namespace of 150 objects comes back and stays, and no other key 
 
   // The runbook warns of --deletions, and says how to recover from it.
   await deleteNamespace('shop');
-  expect(await site.succeeds(`${typed} --deletions`)).toContain('brought back');
+  expect(await site.succeeds(`${typed} --deletions`)).toContain('recreated');
   await api.call(`GET ${NAMESPACES}/shop`, [404]);
   await site.succeeds(typed);
   expect(await objects()).toEqual(before);

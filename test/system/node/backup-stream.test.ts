@@ -92,8 +92,8 @@ test('a new cluster begins with the snapshot of a backup, and with no other', { 
   for (const { wanted, content, says } of [
     { wanted: seed, content: null, says: 'cannot be read' },
     { wanted: seed, content: wrong, says: 'SHA-256' },
-    { wanted: ofWrong, content: wrong, says: 'does not check' },
-    { wanted: { ...seed, slot: seed.slot + 1 }, content: snapshot, says: `of slot ${seed.slot}` },
+    { wanted: ofWrong, content: wrong, says: 'is damaged' },
+    { wanted: { ...seed, slot: seed.slot + 1 }, content: snapshot, says: `at slot ${seed.slot}` },
   ]) {
     const { node } = await seeded(wanted, content);
     expect(await node.exited()).toBe(nodeExitCodes.dataRefused);
@@ -128,5 +128,5 @@ test('a node that has less than its cluster began with stays down', { timeout: 6
   });
   node.start();
   expect(await node.exited()).toBe(nodeExitCodes.dataRefused);
-  expect(node.log).toContain('this cluster begins with slot 1000000');
+  expect(node.log).toContain('this cluster starts at slot 1000000');
 });

@@ -102,7 +102,7 @@ test('a log that lost its end refuses the start and says what to do', async () =
   overwrite(path, end - 2000, Buffer.alloc(2000));
   await expectRefusal(
     nodeExitCodes.dataRefused,
-    /has lost what this node promised: record \d+ was on disk once/,
+    /has lost this node's Paxos promises: record \d+ was on disk once/,
     /replace it/,
   );
 });
@@ -113,7 +113,7 @@ test('a log that is gone, a foreign folder and a lost superblock refuse the star
   const intact = readFileSync(superblock);
 
   rmSync(superblock);
-  await expectRefusal(nodeExitCodes.dataRefused, /data has no superblock: what it promised is lost/);
+  await expectRefusal(nodeExitCodes.dataRefused, /data has no superblock: its Paxos promises are lost/);
   const birth = join(node.dir, 'born.json');
   const born = readFileSync(birth);
   rmSync(birth);
@@ -137,7 +137,7 @@ test('a log that is gone, a foreign folder and a lost superblock refuse the star
   node.editConfig((config) => Object.assign(config, { clusterId: 'c-test0001' }));
 
   rmSync(segmentPath());
-  await expectRefusal(nodeExitCodes.dataRefused, /has lost what this node promised: the log is gone/);
+  await expectRefusal(nodeExitCodes.dataRefused, /has lost this node's Paxos promises: the log is gone/);
 });
 
 test('an emptied data folder of a node that has run refuses the start', async () => {
@@ -174,7 +174,7 @@ test('a first start that was cut off is begun again', async () => {
 
 test('bad configurations say which file and which field', async () => {
   node.editConfig((config) => Object.assign(config, { heartbeatMs: 'often' }));
-  await expectRefusal(nodeExitCodes.badConfig, /config\.json is no node configuration/, /heartbeatMs/);
+  await expectRefusal(nodeExitCodes.badConfig, /config\.json is not a valid node configuration/, /heartbeatMs/);
   node.editConfig((config) => Object.assign(config, { heartbeatMs: 50 }));
   rmSync(join(node.dir, 'tls/peer.key'));
   await expectRefusal(nodeExitCodes.keyUnreadable, /tls\.peerKey: .*peer\.key cannot be read/);
@@ -185,13 +185,13 @@ test('keys and certificates that cannot be used are named', async () => {
   const at = (file: string) => join(node.dir, 'tls', file);
   const key = readFileSync(at('peer.key'));
   writeFileSync(at('peer.key'), 'not a key');
-  await expectRefusal(nodeExitCodes.badConfig, /tls\.peerKey: .*peer\.key is no private key in PEM form/);
+  await expectRefusal(nodeExitCodes.badConfig, /tls\.peerKey: .*peer\.key is not a private key in PEM format/);
   const other = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
   writeFileSync(at('peer.key'), other);
   await expectRefusal(nodeExitCodes.badConfig, /peer\.key is not the key of the certificate in .*peer\.pem/);
   writeFileSync(at('peer.key'), key);
   writeFileSync(at('peer.pem'), '');
-  await expectRefusal(nodeExitCodes.badConfig, /tls\.peerCert: .*peer\.pem is no certificate in PEM form/);
+  await expectRefusal(nodeExitCodes.badConfig, /tls\.peerCert: .*peer\.pem is not a certificate in PEM format/);
 });
 
 test('what stands where the admin socket should be is not removed unless it is a socket', async () => {
@@ -200,7 +200,7 @@ test('what stands where the admin socket should be is not removed unless it is a
     node.editConfig((config) => Object.assign(config, { adminSocket: file }));
     await expectRefusal(
       nodeExitCodes.badConfig,
-      `${join(node.dir, file)}, where the admin socket should be, is no socket`,
+      `${join(node.dir, file)}, where the admin socket should be, is not a socket`,
     );
   }
   node.editConfig((config) => Object.assign(config, { adminSocket: 'run/admin.sock' }));
@@ -268,7 +268,7 @@ test('a folder in the place of a file, or a file in that of a folder, refuses th
     if (existsSync(path)) renameSync(path, aside);
     if (isFile) mkdirSync(path);
     else writeFileSync(path, '');
-    const said = isFile ? `${path} is a folder where a file should be` : path;
+    const said = isFile ? `${path} is a directory where a file should be` : path;
     await expectRefusal(nodeExitCodes.dataRefused, said, /start the node again/);
     rmSync(path, { recursive: true });
     if (existsSync(aside)) renameSync(aside, path);
@@ -292,7 +292,7 @@ test('files with names that no node gives are left alone, and a lock that is non
   for (const file of foreign) expect(readFileSync(at(file), 'utf8')).toBe('foreign');
   await node.kill();
   writeFileSync(at('lock'), 'foreign '.repeat(1000));
-  await expectRefusal(nodeExitCodes.dataRefused, /data\/lock is not the empty file/);
+  await expectRefusal(nodeExitCodes.dataRefused, /data\/lock is not the empty lock file/);
 });
 
 test('a socket and a link that leads nowhere refuse the start, and what a file system keeps in the folder does not', async () => {
@@ -303,7 +303,7 @@ test('a socket and a link that leads nowhere refuse the start, and what a file s
   await expectRefusal(nodeExitCodes.dataRefused, /disk-failed.tmp is a socket where a file should be/);
   server.close();
   symlinkSync('/nowhere/at/all', at('peers.json.tmp'));
-  await expectRefusal(nodeExitCodes.dataRefused, /peers.json.tmp cannot be looked at, perhaps a link/);
+  await expectRefusal(nodeExitCodes.dataRefused, /peers.json.tmp cannot be accessed and may be a broken link/);
   rmSync(at('peers.json.tmp'));
   for (const folder of ['lost+found', 'log/lost+found']) mkdirSync(at(folder));
   node.start();

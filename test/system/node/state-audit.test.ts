@@ -47,12 +47,12 @@ test('a node whose state is not the majority’s stops, and has built it again a
   await until('the damage', async () => (await read()) === 'walue');
   const writer = cluster.write(cluster.node(1), 'on', 16);
   expect(await bad.exited()).toBe(nodeExitCodes.stateDiverged);
-  expect(bad.log).toMatch(/this node differs from the majority in the whole state at slot \d+/);
+  expect(bad.log).toMatch(/this node differs from the majority in the full state checksum at slot \d+/);
   const alarms = await until('the others to say so', async () => {
     const samples = await Promise.all([1, 2].map((slot) => cluster.node(slot).sample()));
     return samples.every((sample) => sample.alarms.length > 0) && samples[0]?.alarms;
   });
-  expect(alarms.join()).toMatch(/node-3 differs from the majority in the whole state at slot \d+/);
+  expect(alarms.join()).toMatch(/node-3 differs from the majority in the full state checksum at slot \d+/);
   const corrupt = { memberID: memberIdOf(bad.member.nodeId), alarm: AlarmType.CORRUPT };
   expect(await client.alarms()).toEqual([corrupt]);
 

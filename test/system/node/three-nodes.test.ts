@@ -151,7 +151,7 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
   // It may be handed leadership, for a better disk, but must not take it.
   const afterwards = events.slice(events.findLastIndex((event) => event.kind === 'faultEnded'));
   const campaigns = afterwards.filter((event) => event.kind === 'electionStarted');
-  expect(campaigns.filter((event) => !event.text.includes('handed'))).toEqual([]);
+  expect(campaigns.filter((event) => !event.text.includes('transferred'))).toEqual([]);
 });
 
 test('a fault is healed before its time when asked, and healing it twice is no error', async () => {

@@ -119,7 +119,9 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
   // The rest no longer fits: the fetch does not start, and the partial file is deleted.
   const other = join(small, 'other');
   writeFileSync(other, Buffer.alloc(2_000_000));
-  await expect(store.receive(offered)).rejects.toThrow(/needs 2250000 bytes beside the log, .*; free some space/);
+  await expect(store.receive(offered)).rejects.toThrow(
+    /needs 2250000 bytes in addition to the log, .*; free some space/,
+  );
   expect(names()).toEqual([]);
 
   // Something else takes the room meanwhile.
@@ -127,7 +129,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
   const incoming = await fetchHalf();
   writeFileSync(other, Buffer.alloc(2_500_000));
   const rest = incoming.append(incoming.offset, [new Uint8Array(1_000_000)]);
-  await expect(rest).rejects.toThrow(/because the log needs the room/);
+  await expect(rest).rejects.toThrow(/because the log needs the disk space/);
   expect(names()).toEqual([]);
 
   // The log needs the space, both during a fetch and between fetches.

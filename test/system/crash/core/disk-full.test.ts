@@ -87,7 +87,7 @@ test('a leader whose disk is full hands over, and is back when there is room', a
 
   disk.free();
   await eventually('the node to say that there is room', async () =>
-    (await alarms(small)).some((text) => /there is room/.test(text)),
+    (await alarms(small)).some((text) => /there is free space/.test(text)),
   );
   await eventually('the alarm to end', async () => (await client.alarms()).length === 0);
   client.close();
@@ -112,7 +112,7 @@ test('what was fetched of a snapshot gives way to the log, and the node goes on 
   let isOver = false;
   const filling = fillLog(await cluster.leader(cluster.nodes, PATIENCE_MS), () => isOver);
   await eventually('the node to say that its disk is full', () => saysThat(/no space left for the log/));
-  await eventually('the node to say that there is room', () => saysThat(/there is room/));
+  await eventually('the node to say that there is room', () => saysThat(/there is free space/));
   isOver = true;
   await filling;
   expect(disk.has(begun)).toBe(false);

@@ -238,7 +238,7 @@ test('what cannot be stored is refused with its cause', async () => {
   expect(await add({ name: CONSOLE_USER })).toContain('already exists');
   expect(await add({ name: 'n'.repeat(1025) })).toContain('longer than 1024 bytes');
   expect(await add({ password: 'é'.repeat(37) })).toContain('exceeds 72 bytes');
-  expect(await add({ hashedPassword: base64('plain') })).toContain('no bcrypt hash');
+  expect(await add({ hashedPassword: base64('plain') })).toContain('not a bcrypt hash');
   await add({ hashedPassword: base64(await port.passwords.hash('secret of bob')) });
   for (let at = 0; at < 8; at++) await client.must('auth/role/add', { name: String(at).repeat(2 ** 20) });
   expect(await add({ name: 'carol' })).toContain('more than 8 MiB');

@@ -293,7 +293,7 @@ test('takes transactions as deep as etcd does, once no member runs a release tha
   expect(await nested(127, put)).toMatchObject({ status: 200, body: { header: { revision: '3' } } });
   expect(await nested(128, put)).toMatchObject(refusal('too many operations'));
   expect(await nested(128, range)).toMatchObject(refusal('too many operations'));
-  expect(await nested(20_000, range)).toMatchObject(refusal('nested 400 deep at most'));
+  expect(await nested(20_000, range)).toMatchObject(refusal('nested at most 400 levels deep'));
 });
 
 test('a client that sends all of a huge body before it reads still learns the cause', async () => {

@@ -196,10 +196,10 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       const body = whole.subarray(0, -32);
       const signed = (bytes: Buffer) => Buffer.concat([bytes, sha256(bytes)]);
       for (const [bytes, cause] of [
-        [body, 'copied from a data folder'],
+        [body, 'copied from a data directory'],
         [whole.subarray(0, 10_000), 'truncated'],
-        [Buffer.from(whole).fill(1, 9000, 9001), 'SHA-256 is not the one'],
-        [signed(body.subarray(0, -4096)), 'ends behind the file'],
+        [Buffer.from(whole).fill(1, 9000, 9001), 'SHA-256 does not match'],
+        [signed(body.subarray(0, -4096)), 'extends past the end of the file'],
         [signed(Buffer.from(body).fill(0, 3 * 4096)), 'is damaged'],
       ] as const) {
         writeFileSync(file, bytes);

@@ -100,7 +100,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
     const { exitCode, report, text } = inspect(node);
     expect(report.faulty).toEqual([]);
     expect(exitCode).toBe(1);
-    expect(text).toContain('would start: nothing that counts is lost, but the disk has damaged the log');
+    expect(text).toContain('would start: no required data is lost, but the disk has damaged the log');
     node.start();
     expect(await node.ready()).toMatchObject({ faultySlots: 0, alarms: [] });
     const { events } = await node.admin('events', { boot: null, afterSequence: 0 });
@@ -124,7 +124,7 @@ test('damage below a snapshot counts when the snapshot is gone: one comes from a
   node.start();
   await node.ready();
   expect(node.log).toMatch(
-    /fetching a snapshot from a peer, because the snapshot above it is gone: .*slot 500 is damaged/,
+    /fetching a snapshot from a peer, because the snapshot that covered a damaged entry is missing: .*slot 500 is damaged/,
   );
   await cluster.level();
   expect(await cluster.missingWrites(node, new Map([...acknowledged].slice(0, 600)))).toEqual([]);
@@ -145,6 +145,6 @@ test('damage that may hide a promise keeps the node down, and inspect says why',
   node.log = '';
   node.start();
   expect(await node.exited()).toBe(nodeExitCodes.dataRefused);
-  expect(node.log).toMatch(/has lost what this node promised: .*replace it, the other nodes have its data/);
+  expect(node.log).toMatch(/has lost this node's Paxos promises: .*replace it: the other nodes have its data/);
   await write(1);
 });

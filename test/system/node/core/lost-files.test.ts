@@ -107,7 +107,7 @@ test('alarms for descriptors and for a snapshot end with their causes, in the sa
   const leaked: ReturnType<typeof knock>[] = [];
   await until('refused connections', () => {
     leaked.push(...Array.from({ length: 10 }, knock));
-    return node.log.includes('file descriptors are short');
+    return node.log.includes('file descriptors are running out');
   });
   for (const socket of leaked) socket.destroy();
 

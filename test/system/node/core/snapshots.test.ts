@@ -144,7 +144,7 @@ test('a damaged snapshot: the older one and the log; both damaged: one from a pe
   node.log = '';
   node.start();
   await node.ready();
-  expect(node.log).toMatch(/"msg":"a snapshot is damaged; going on with an older one"/);
+  expect(node.log).toMatch(/"msg":"a snapshot is damaged; continuing with an older snapshot"/);
   expect(node.log).toContain(newer);
   await cluster.level(cluster.nodes, 40_000);
 

@@ -18,10 +18,10 @@ test.for([
   [30, 'followHost: Report the hosts that did not answer'],
   [35, 'rotationRound: New certificates: restart the nodes of earlier releases'],
   [40, 'rotation: Replace the CA after a renewal'],
-  [45, 'rotation: Create a CA in place of the lost one'],
-  [50, 'recover: Save what only a running node has'],
+  [45, 'rotation: Create a CA to replace the lost CA'],
+  [50, 'recover: Save the data that exists only in memory'],
   [55, 'restoreAsNew: Report the hosts that did not answer'],
-  [60, 'rotation: Put the intermediate in place'],
+  [60, 'rotation: Install the intermediate CA'],
 ] as const)('the opening of seed %i leads to "%s", and breaks no promise', options, async ([first, step]) => {
   let begun = 0;
   // An operator may change their mind before that step.

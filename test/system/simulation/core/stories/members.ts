@@ -60,7 +60,7 @@ describe('the members of a cluster', () => {
     expect((await refusals(ann, other)).join(' ')).toMatch(/1 of 2 voters working.* is not working now/);
     const change = { ...add(ann, 4), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
     const { outcome } = await stage.underLoad(() => ann.done(ann.changeMembers(change, 'node-2')));
-    expect(outcome).toContain('votes in place of');
+    expect(outcome).toContain('has replaced node-2 as a voter');
     expect((await ann.view()).quorum.voters).toBe(3);
     expect(nodesOn(stage, 2)).toEqual([]);
     await expectNothingToApply(ann);
@@ -106,7 +106,7 @@ describe('the members of a cluster', () => {
     ann.clusterId = (await ann.done(ann.calls.clusters.create(request))).clusterId ?? '';
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(1)).nodeId } as const;
     const { outcome } = await ann.done(ann.changeMembers(change, 'node-1'));
-    expect(outcome).toContain('solo has 1 voter, and 1 of them work');
+    expect(outcome).toContain('solo has 1 voter, 1 of them working');
     await ann.done(ann.calls.actions.run({ kind: 'clusterDestroy', clusterId: ann.clusterId, confirmName: 'solo' }));
   });
 });

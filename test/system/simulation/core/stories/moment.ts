@@ -47,7 +47,9 @@ describe('a restore to a moment', () => {
       clusterId: ann.clusterId,
       source: { kind: 'backup', path, name },
     });
-    expect(facts[0]).toMatch(new RegExp(`revision ${revisionOf(2)} of main, made at \\S+Z\\. It was the last one at`));
+    expect(facts[0]).toMatch(
+      new RegExp(`revision ${revisionOf(2)} of main, written at \\S+Z\\. It was the latest revision at`),
+    );
     await ann.done(ann.restore({ kind: 'backup', path, name }));
     expect(await stage.get(2, 'k')).toBe('2');
     store.send();
@@ -66,7 +68,7 @@ describe('a restore to a moment', () => {
     expect(await stage.get(2, 'k')).toBe('4');
   });
 
-  for (const step of ['Stop node', 'Begin the generation', 'Write and read'])
+  for (const step of ['Stop node', 'Start the generation', 'Write and read'])
     story(`is continued after "${step}" by the same words, later and without the store`, async (ann, stage) => {
       const { restore, revisionOf } = await record(stage);
       await ann.killedAt(step, restore(ann, ago(30_000)));
@@ -95,7 +97,7 @@ describe('a restore to a moment', () => {
 
   story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
     const { restore, revisionOf } = await record(stage);
-    await ann.killedAt('Begin the generation', restore(ann, ago(30_000)));
+    await ann.killedAt('Start the generation', restore(ann, ago(30_000)));
     await expect(restore(ann, toRevision(revisionOf(1)))).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
     await ann.done(restore(ann, { ...toRevision(revisionOf(2)), from: undefined }));
     expect(await stage.get(2, 'k')).toBe('2');
@@ -122,8 +124,8 @@ describe('a restore to a moment', () => {
     for (const [bytes, kind, words] of [
       [null, 'noSuchMoment', 'is missing'],
       [flipped(good), 'badPiece', 'it is damaged'],
-      [good.subarray(0, -5), 'badPiece', 'it is cut off'],
-      [store.read(first), 'badPiece', 'another part of the log'],
+      [good.subarray(0, -5), 'badPiece', 'it is truncated'],
+      [store.read(first), 'badPiece', 'a different part of the log'],
       [new RecordedLog().piece(0).bytes, 'badPiece', 'another cluster'],
       [new RecordedLog(`${ann.clusterId}/2/1`).piece(0).bytes, 'badPiece', 'another generation'],
     ] as const) {

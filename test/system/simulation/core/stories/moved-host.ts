@@ -60,11 +60,11 @@ describe('a host with a new address', () => {
     await ann.reopen();
     expect(await ann.calls.hosts.change(orderOf(ann, 1))).toMatchObject({
       operationIds: [],
-      waiting: [saying('host-2 and host-3 do not answer')],
+      waiting: [saying('host-2 and host-3 do not respond')],
     });
     expect(await ann.failure(move(ann, 2))).toMatchObject({
       kind: 'hostsLeft',
-      message: saying('host-3 does not answer'),
+      message: saying('host-3 does not respond'),
     });
     expect(await serving(ann, stage)).toEqual([1, 2].map(addressOf));
     await ann.done(move(ann, 3));
@@ -78,7 +78,7 @@ describe('a host with a new address', () => {
     await ann.view(({ quorum, leader }) => quorum.working === 2 && leader !== null);
     expect(await ann.failure(ann.restart())).toMatchObject({
       kind: 'wouldLoseQuorum',
-      nextStep: saying('If host-3 is gone for good, first remove node-'),
+      nextStep: saying('If host-3 is permanently gone, first remove node-'),
       remedies: [{ kind: 'removeNode' }, { kind: 'replaceNode' }],
     });
     // Its old address is still there, and with it a quorum that has no node to spare.
@@ -96,7 +96,7 @@ describe('a host with a new address', () => {
     expect(await ann.plan()).toMatchObject({ refusals: [], warnings: expect.arrayContaining([saying('host-3')]) });
     expect(await ann.failure(ann.apply())).toMatchObject({
       kind: 'hostsLeft',
-      message: saying('host-3 does not answer'),
+      message: saying('host-3 does not respond'),
     });
     expect(await serving(ann, stage)).toEqual([stage.host(1).address, addressOf(2)]);
 

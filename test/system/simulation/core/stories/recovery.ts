@@ -67,7 +67,9 @@ describe('a majority that returns', () => {
     await ann.reaches('Runtime', recovery);
     stage.powerOn(2, 3);
     for (const host of [2, 3]) stage.host(host).services.powerOff();
-    expect(JSON.stringify(await ann.failure(recovery))).toMatch(/consentOutdated.*host-2 answers again.*is abandoned/);
+    expect(JSON.stringify(await ann.failure(recovery))).toMatch(
+      /consentOutdated.*host-2 is responding again.*was abandoned/,
+    );
     for (const host of [2, 3]) stage.host(host).services.boot();
     await stage.put(2, 'after the generation');
     expect(await stage.get(1, 'after the generation')).toBe('new');
@@ -89,7 +91,7 @@ describe('a recovered node that is lost too', () => {
       const second = await stage.put(1, 'second');
       stage.powerOn(3);
       await ann.reopen();
-      await ann.view(({ unfinished }) => unfinished.join().includes('stopped for good'));
+      await ann.view(({ unfinished }) => unfinished.join().includes('permanently stopped'));
 
       stage.powerOff(1);
       await ann.reopen();
@@ -124,7 +126,7 @@ describe('an interrupted recovery on emptied hosts', () => {
   }
 
   story('is continued, although they have no files yet', async (ann, stage) => {
-    await interrupt(ann, stage, 'Begin the generation');
+    await interrupt(ann, stage, 'Start the generation');
     await ann.done(ann.recover());
     expect((await ann.whole()).generationNumber).toBe(2);
     expect(await stage.get(1, 'k')).toBe('new');

@@ -53,7 +53,9 @@ describe('changing a cluster that serves', () => {
         expect(new Set(ends.map(({ failure }) => failure?.kind))).toEqual(new Set([undefined, 'consentOutdated']));
         const spared = ends.findIndex(({ state }) => state === 'failed');
         const move = { ...shown[spared]!.move, confirmName: null, acceptOutage: true, why: null };
-        await expect(clusters.changeMembers(move)).rejects.toThrow(/node-\d no longer serves. Writes would stop/);
+        await expect(clusters.changeMembers(move)).rejects.toThrow(
+          /node-\d no longer serves clients. Writes would stop/,
+        );
         expect((await ann.view()).maintenance).toBeUndefined();
         await ann.done(actions.run({ kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' }));
         await ann.whole();

@@ -28,7 +28,9 @@ async function loseConsole(lost: Desk, stage: Stage) {
 describe('replacing certificates', () => {
   story('does not cut off a working node whose host does not answer', async (ann, stage) => {
     await withSshTo3(ann, stage, false);
-    expect((await ann.failure(ann.rotate({ authority: true })))?.message).toContain('node-3 works with the others');
+    expect((await ann.failure(ann.rotate({ authority: true })))?.message).toContain(
+      'node-3 is working with the other nodes',
+    );
     await withSshTo3(ann, stage, true);
     expect(await ann.failure(ann.rotate())).toMatchObject({
       kind: 'unfinishedChange',
@@ -44,7 +46,9 @@ describe('replacing certificates', () => {
       const old = await stage.clientFiles(ann);
       await withSshTo3(ann, stage, false);
       const failure = await ann.failure(ann.rotate({ authority: true }));
-      expect(failure?.message).toMatch(/node-3 works with the others.*stopped in "New certificates"/s);
+      expect(failure?.message).toMatch(
+        /node-3 is working with the other nodes.*stopped at the stage "New certificates"/s,
+      );
       const moved = await stage.clientFiles(ann);
       await ann.done(ann.abandon());
       await withSshTo3(ann, stage, true);

@@ -66,7 +66,12 @@ describe('a second console keeps the data', () => {
       await expectKept(bob, stage);
     });
 
-  for (const step of ['Mark the cluster as provisioning', 'Store and record', 'Put the data back', 'End the order'])
+  for (const step of [
+    'Mark the cluster as provisioning',
+    'Store and record',
+    'Restore the previous data',
+    'End the order',
+  ])
     story(`of a recovery whose abandonment was killed before "${step}"`, async (ann, stage) => {
       const bob = await secondConsole(ann, stage);
       await interruptRecovery(ann, stage, START);
@@ -102,7 +107,7 @@ describe('a second console keeps the data', () => {
       const { dataDir } = stage.place.node((await ann.nodeOn(1)).nodeId);
       stage.empty(2, 3);
       await ann.reopen();
-      await ann.reaches('Begin the generation', ann.recover());
+      await ann.reaches('Start the generation', ann.recover());
       while (!stage.host(1).files.exists(`${setAsideIn(dataDir, generation)}.part/log`)) await sleep(1);
       stage.powerOff(1);
       ann.close();
@@ -121,7 +126,7 @@ describe('a second console keeps the data', () => {
       await changeOver(ann, bob);
       const { account, warnings } = await previewAt(bob);
       expect(account).toMatchObject({ generation, isComplete: false });
-      expect(warnings).toContainEqual(saying('Another console has begun'));
+      expect(warnings).toContainEqual(saying('Another console has started'));
       await bob.done(bob.recover({ acceptLoss: true }));
       expect(await stage.get(1, 'k')).toBe('new');
     });

@@ -29,7 +29,7 @@ describe('nodes that load for minutes', () => {
   story('fail it if their progress is not seen, and no firewall is blamed', async (ann, stage) => {
     onTestFinished(swapProperty(WorkWatch.prototype, 'hasProgressed', () => false));
     const failure = await ann.failure(restore(ann, stage));
-    expect(failure).toMatchObject({ kind: 'noQuorum', message: saying('node-1 loads a snapshot') });
+    expect(failure).toMatchObject({ kind: 'noQuorum', message: saying('node-1 is loading a snapshot') });
     expect(failure?.nextStep).not.toContain('firewall');
   });
 

@@ -73,11 +73,11 @@ describe('what is unfinished', () => {
 
   story('forgets a rolling restart that is abandoned, or was refused', async (ann) => {
     await ann.killedAt('Catch up', ann.restart());
-    expect((await ann.done(ann.abandon())).outcome).toContain('is given up');
+    expect((await ann.done(ann.abandon())).outcome).toContain('are abandoned');
     await ann.whole();
     await ann.done(ann.act('nodeStop', 3));
     const preview = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
-    expect(preview.refusals).toEqual([saying('node-3 does not run')]);
+    expect(preview.refusals).toEqual([saying('node-3 is not running')]);
     expect((await ann.failure(ann.restart()))?.kind).toBe('pendingChanges');
     expect((await ann.view()).unfinished).toEqual([]);
   });
@@ -85,10 +85,10 @@ describe('what is unfinished', () => {
   story('says how far an apply came, and not to continue it once it is abandoned', async (ann) => {
     await configure(ann, { maxTxnOps: 300 });
     await ann.killedAt('Catch up', ann.apply());
-    expect((await ann.view()).unfinished).toEqual([saying('last finished step was “Install the files”')]);
+    expect((await ann.view()).unfinished).toEqual([saying('last completed step was “Install the files”')]);
     await ann.done(ann.abandon());
     const { unfinished, remedies } = await ann.view();
-    expect(unfinished).toEqual(['The last change was abandoned. Apply the plan, which makes all hosts alike again.']);
+    expect(unfinished).toEqual(['The last change was abandoned. Apply the plan to make all hosts consistent again.']);
     expect(remedies).toMatchObject([{ kind: 'applyPlan' }]);
     await ann.done(ann.apply());
     await ann.whole();
@@ -135,7 +135,7 @@ describe('what is unfinished', () => {
     const path = join(stage.folder, 'backup');
     await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
     stage.empty(3);
-    await ann.killedAt('Begin the generation', ann.restore({ kind: 'backup', path }));
+    await ann.killedAt('Start the generation', ann.restore({ kind: 'backup', path }));
     await ann.done(ann.abandon());
     await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
     await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
@@ -156,7 +156,7 @@ describe('the quota', () => {
     expect((await ann.failure(ann.apply()))?.message).toContain('not all nodes were restarted');
     expect(pids()).toEqual(before);
     const plan = await ann.plan();
-    expect(plan.warnings).toContainEqual(saying('each restart takes the quorum'));
+    expect(plan.warnings).toContainEqual(saying('quorum is lost during each restart'));
     await ann.ended(
       ann.calls.clusters.apply({ name: view.name, plan: null, why: null, consent: consentToRestarts(view, plan) }),
     );
