@@ -260,9 +260,9 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     for (const words of [['status'], ['node', 'restart', 'node-1'], ['cluster', 'restart', 'orders']]) {
       const command = startSynod(['--state', stateDir, '--json', ...words, '--sudo-password-stdin']);
       await command.exited;
-      expect(command.said()).toContain('nothing came from stdin');
+      expect(command.said()).toContain('stdin was empty');
     }
-    expect((await synod('cluster', 'status', 'payments')).said).toContain('There are: orders');
+    expect((await synod('cluster', 'status', 'payments')).said).toContain('Available clusters: orders');
     expect((await synod('node', 'stop')).said).toContain('usage: synod node stop [options] <node>');
     expect((await synod('stop', 'node-1')).said).toContain('Did you mean synod node stop?');
     expect(await succeeds('cluster', 'list')).toMatchObject({ clusters: [{ name: 'orders' }] });
@@ -278,7 +278,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(await succeeds('cluster', 'remove-node', '--help')).toMatchObject({
       text: expect.stringContaining('--yes'),
     });
-    expect(await succeeds('help', 'exit-codes')).toMatchObject({ text: expect.stringContaining('wrong use') });
+    expect(await succeeds('help', 'exit-codes')).toMatchObject({ text: expect.stringContaining('usage error') });
     expect(await succeeds('help', 'kv', 'put')).toMatchObject({ text: expect.stringContaining('synod kv put') });
     expect((await synod('help', 'everything')).code).toBe(2);
   }, 30_000);
@@ -290,7 +290,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     for (const words of [remove, ['host', 'remove', 'host-3']])
       expect(await synod(...words, '--yes', '--confirm', 'node-2')).toMatchObject({
         code: 2,
-        result: { error: { message: expect.stringMatching(/^--confirm says "node-2", not "(node|host)-3"/) } },
+        result: { error: { message: expect.stringMatching(/^--confirm "node-2" does not match "(node|host)-3"/) } },
       });
     expect((await status()).nodes).toHaveLength(3);
     await succeeds(...remove, '--yes');

@@ -75,12 +75,12 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       const listed = await inShell('"$@"', '--state', typo, '--json', 'cluster', 'list');
       expect(listed).toEqual({
         code: 0,
-        said: expect.stringContaining(`The state folder ${typo} does not exist`) as string,
+        said: expect.stringContaining(`The state directory ${typo} does not exist`) as string,
       });
       expect(listed.said).toContain('"clusters":[]');
       expect(existsSync(typo)).toBe(false);
       const begun = await inShell('"$@"', '--state', typo, 'lab', 'status');
-      expect(begun.said).toContain(`Creating the state folder ${typo}`);
+      expect(begun.said).toContain(`Creating the state directory ${typo}`);
       expect(existsSync(typo)).toBe(true);
     }, 60_000);
 

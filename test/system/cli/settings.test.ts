@@ -128,7 +128,7 @@ test('a receiver of alerts reaches the running node, and its secret nothing else
       .map((path) => `${basename(path)} ${(statSync(path).mode & 0o777).toString(8)}`);
 
   await run(`alert add orders --webhook http://127.0.0.1:${port}/${TOKEN}`);
-  expect(await run('alert test orders', 1)).toContain('it answered with HTTP status 500');
+  expect(await run('alert test orders', 1)).toContain('it responded with HTTP status 500');
   expect([...paths]).toEqual([`/${TOKEN}`]);
   expect(withToken()).toEqual(['duties.json 600', 'secrets.json 600']);
   await until('the failure to show', async () => (await run('status orders')).includes('do not reach webhook'));

@@ -132,6 +132,6 @@ describe.runIf(lacking === '')('commands side by side', { timeout: 120_000 }, ()
     expect(await adding.ended, adding.written.stderr).toBe(0);
     const person = synodAtTerminal(['status'], environment());
     await person.answer('Passphrase of', 'open sesame\r');
-    expect((await person.ended).shown).toContain('Its only node works');
+    expect((await person.ended).shown).toContain('The only node is working');
   });
 });

@@ -39,7 +39,7 @@ test('the same create continues, and the advice for another folder makes it the 
   expect(advised).toBe(`cluster move-node orders node-2 --data-dir ${fast}`);
   await run(`${advised} --yes`);
   await run(plan);
-  expect(await run(create, 2)).toContain(`node-2 has its data in ${fast}`);
+  expect(await run(create, 2)).toContain(`node-2 stores its data in ${fast}`);
 });
 
 test('a drill is saved also in a state folder that did not exist', async ({ onTestFinished }) => {
@@ -55,16 +55,16 @@ test.for([
     'cluster create orders --hosts host-1,host-2 --peer-port 3380',
     'replace-node orders node-1 host-1 --peer-port 3380',
   ],
-  ['cluster add-node orders host-3 --confirm node-1 --yes', 'add-node deletes none'],
+  ['cluster add-node orders host-3 --confirm node-1 --yes', 'add-node does not delete any node'],
   ['host change host-1 --key k --agent', 'cannot be used with'],
   ['host import db1 --all', 'either names or --all'],
   ['host import --group db', '--group needs --inventory'],
-  ['host health --accept-drives', 'needs the names of hosts'],
+  ['host health --accept-drives', 'needs at least one host name'],
   ['clients --to 5m', '--to needs --from'],
   ['slots 1 --count 5', 'either one slot'],
   ['history query orders --mean --source prometheus', 'the mean is only available'],
   ['lab up --hosts 2', 'the lab has 3 hosts'],
-  ['demo', 'temporary state folder'],
+  ['demo', 'temporary state directory'],
   ['serve --sudo-password-stdin', 'the console asks'],
 ] as const)('%s', { timeout: 60_000 }, async ([line, reason]) => {
   expect(await run(line, 2)).toContain(reason);

@@ -15,7 +15,7 @@ const IMPAIRED = 3;
 function isOnlyRecurring(status: string): boolean {
   const [quorum = '', ...others] = status.split('\n').filter((line) => line.startsWith('  - '));
   const allWork = /(\d) of \1 nodes work/.test(quorum);
-  return allWork && others.length > 0 && others.every((point) => point.endsWith('again and again.'));
+  return allWork && others.length > 0 && others.every((point) => point.endsWith('repeatedly.'));
 }
 
 describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
