@@ -44,21 +44,21 @@ async function answerTo(entries: string, stopped = new AbortController().signal)
 
 it.each([
   ['http: "http://HERE/200", contains: ready', 'good'],
-  ['http: "http://HERE/200", contains: primary', 'bad the answer lacks "primary"'],
+  ['http: "http://HERE/200", contains: primary', 'bad the response does not contain "primary"'],
   ['http: "http://HERE/302"', 'bad status 302'],
   ['http: "http://HERE/503", status: 503', 'good'],
-  ['http: "http://HERE/stalls", timeout: 100 ms', 'bad no answer within 100 ms'],
+  ['http: "http://HERE/stalls", timeout: 100 ms', 'bad no response within 100 ms'],
   ['tcp: "HERE"', 'good'],
   ['run: "echo yes; exit 3", exit code: 3, contains: yes', 'good'],
   ['run: "echo read-only >&2; exit 1"', 'bad exit code 1: read-only'],
   ['run: "sleep 100 &"', 'good'],
-  ['run: sleep 100, timeout: 100 ms', 'bad no answer within 100 ms'],
+  ['run: sleep 100, timeout: 100 ms', 'bad no response within 100 ms'],
   ['run: true, on: db1', 'unknown SSH to db1: lost'],
   ['promql: is 1 2, at least: 1, at most: 2', 'good'],
   ['promql: is 1 0, at least: 1', 'bad the value is 0'],
   ['promql: is +Inf, at most: 1', 'bad the value is Infinity'],
-  ['promql: is NaN, at most: 1', 'unknown the query has no value'],
-  ['promql: is, at most: 1', 'unknown the query has no value'],
+  ['promql: is NaN, at most: 1', 'unknown the query returned no value'],
+  ['promql: is, at most: 1', 'unknown the query returned no value'],
 ])('%s is %s', async (entries, answer) => {
   expect(await answerTo(entries)).toBe(answer);
 });

@@ -26,7 +26,7 @@ describe('a drill', { timeout: 240_000 }, () => {
 
   it('is refused before anything is done', async () => {
     await isRefused('full-disks', 'stops writes');
-    await isRefused('replace-in-partition', 'deletes a node with its data');
+    await isRefused('replace-in-partition', 'deletes a node and its data');
     await isRefused(drillOf(['isolate: lader, for: 60 s']), 'Step 1: there is no node "lader"');
     await isRefused(drillOf(['add: nowhere']), 'Step 1: there is no host "nowhere"');
     expect((await cluster.view()).faults).toEqual([]);
@@ -68,7 +68,7 @@ describe('a drill', { timeout: 240_000 }, () => {
   it('is not injected if a fault has no effect', async () => {
     const drill = drillOf(['kill: node-3, for: 5 min', 'mute: node-3, for: 1 s', 'wait: 1 s']);
     const { summary } = await cluster.run(drill, { mayStopWrites: true });
-    expect(summary).toMatch(/^Not injected: no effect was seen of /);
+    expect(summary).toMatch(/^Not injected: no effect was seen from /);
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
@@ -78,7 +78,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     const heal = await cluster.client.actions.run({ kind: 'healAll', clusterId: (await cluster.view()).clusterId });
     await ended(cluster.client, heal.operationId);
     const { outcome } = await ended(cluster.client, operationId);
-    expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" meanwhile\./);
+    expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" during the drill\./);
   });
 
   it('finds watches and leases intact when the leader is killed under a load', async () => {
@@ -92,7 +92,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     ];
     const { summary, figures } = await cluster.run(drillOf(steps, rest), { mayStopWrites: true });
     // A busy machine may not keep up with the rate.
-    expect(summary).toMatch(/^(Passed|Unknown: this computer made only)/);
+    expect(summary).toMatch(/^(Passed|Unknown: this computer sent only)/);
     expect(figures).toMatchObject({ lostWrites: 0, linearizable: true, leases: { violations: 0 } });
     expect(figures.watches).toMatchObject({ violations: 0 });
     expect(figures.operations).toBeGreaterThan(0);
@@ -164,7 +164,7 @@ describe('a drill', { timeout: 240_000 }, () => {
       'probes: [{name: db, run: exit 4, every: 100 ms, timeout: 1 min}]',
     );
     expect(await cluster.run(drill, { allowCommands: true })).toMatchObject({
-      summary: expect.stringContaining('Aborted: probe db is not good before the first fault (exit code 4)'),
+      summary: expect.stringContaining('Aborted: probe db did not succeed before the first fault (exit code 4)'),
       faults: [],
     });
   });
@@ -230,10 +230,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     await screen.shown(screen.at('drill-live'), /Longest write downtime\s+\d/);
     await screen.at('drills').getByRole('button', { name: /^Stop/ }).click();
     await screen.button('Open the report').click();
-    await screen.shown(
-      screen.dialog,
-      /Aborted: the drill was stopped\.\n.*A write was acknowledged after the healing/s,
-    );
+    await screen.shown(screen.dialog, /Aborted: the drill was stopped\.\n.*A write was acknowledged after healing/s);
     expect(await cluster.heldFaults()).toEqual([]);
     expect(screen.complaints).toEqual([]);
   });

@@ -110,11 +110,11 @@ it.each<[string, Make]>([
   ['cannot parse', sub(having('nameConstraints=permitted;email:@a.test'))],
   ['critical extension 2.16.840.1.113730.1.1', sub(having('nsCertType=critical,sslCA'))],
   ['critical extension subjectAltName', sub(having('subjectAltName=critical,RID:1.2.3'))],
-  ['kind of key', under({ key: 'brainpool' })],
+  ['key type', under({ key: 'brainpool' })],
   ['an algorithm', under({ key: 'ed448' })],
   ['an algorithm', sub({ options: ['-sha224'] })],
   ['RSA-PSS', pss('max')],
-  ['another encoding', inOldStrings('root', '/O=Example/CN=root', {})],
+  ['encodes its name differently', inOldStrings('root', '/O=Example/CN=root', {})],
   ['no basicConstraints', under({ extensions: ['keyUsage=keyCertSign'] })],
   ['too few CAs', afterNewKey],
   ['not meant for TLS servers', sub(having('extendedKeyUsage=msSGC'))],
@@ -127,9 +127,9 @@ it.each<[string, Make]>([
 
 it.each<[string, Make]>([
   ['inhibitAnyPolicy', sub(having('inhibitAnyPolicy=critical,0'))],
-  ['demands a certificate policy', sub(having('policyConstraints=requireExplicitPolicy:1'))],
+  ['requires a certificate policy', sub(having('policyConstraints=requireExplicitPolicy:1'))],
   ['negative serial', sub({ serial: '-5' })],
-  ['a policy twice', sub(having('certificatePolicies=1.2.3,1.2.3'))],
+  ['a duplicate extension or policy', sub(having('certificatePolicies=1.2.3,1.2.3'))],
 ])('refuses with "%s" what only some releases of Go accept', async (says, make) => {
   await expect(imported(make())).rejects.toThrow(says);
 });

@@ -76,7 +76,7 @@ describe('an intermediate', () => {
     );
     const files = ['chain.p7b', 'locked.key', 'rsa.cer'];
     expect(await refusal(add('windows', files))).toBe('The key is encrypted.');
-    expect(await refusal(add('windows', files, 'wrong'))).toBe('The passphrase does not open the key.');
+    expect(await refusal(add('windows', files, 'wrong'))).toBe('The passphrase does not decrypt the key.');
     expect((await add('windows', files, 'sesame')).signed).toMatchObject({ root: 'O=Example, CN=root' });
     const leaf = await signedBy('windows');
     expect(verified(leaf, 'a.example.test')).toBe('leaf.pem: OK');
@@ -104,7 +104,7 @@ describe('an intermediate', () => {
     const asked = { name: 'asked', subject: '/O=Example, Inc./CN=Orders CA', keyType: 'ec' } as const;
     writeFileSync(company.path('asked.csr'), await cas.request(asked));
     expect(company.openssl('req', '-in', 'asked.csr', '-verify', '-noout', '-text')).toContain('CA:TRUE, pathlen:0');
-    expect(() => cas.get('asked')).toThrow('not answered yet');
+    expect(() => cas.get('asked')).toThrow('No certificate has been imported for the signing request asked yet');
     const permitted =
       'nameConstraints=permitted;DNS:example.test,permitted;IP:10.0.0.0/255.0.0.0,permitted;dirName:part';
     company.sign('asked', { by: 'root', extensions: [...AS_AUTHORITY, permitted, '[part]', 'O=Example, Inc.'] });
@@ -113,7 +113,7 @@ describe('an intermediate', () => {
     const why = (...hosts: string[]) => whyCannotSign(cas.get('asked'), { hosts, nowUnixMs: Date.now() });
     expect(await why('a.example.test', '10.1.2.3')).toBeNull();
     expect((await why('a.example.test', 'b.test', '192.0.2.1'))?.message).toContain(
-      'not sign for b.test and 192.0.2.1',
+      'not allowed to sign for b.test and 192.0.2.1',
     );
   });
 
@@ -124,7 +124,9 @@ describe('an intermediate', () => {
     const at = { before, tlsSans: [], nowUnixMs: Date.now() };
     const movedTo = (address: string) => ({ ...at, moved: { address, formerAddresses: [before.address] } });
     expect(await unsignableMove(issuer, movedTo('b.example.test'))).toEqual([]);
-    expect(JSON.stringify(await unsignableMove(issuer, movedTo('b.test')))).toContain('may not sign for b.test');
+    expect(JSON.stringify(await unsignableMove(issuer, movedTo('b.test')))).toContain(
+      'is not allowed to sign for b.test',
+    );
     const forPeers = { address: 'b.test', clientAddress: before.address };
     expect(await unsignableMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
   });
@@ -154,7 +156,7 @@ describe('an intermediate', () => {
       [['rsa.pem', 'rsa.key', 'root.pem'], 'O=Example, CN=policy, which signed'],
       [['ec.pem', 'root.pem'], 'no key'],
       [['ec.pem', 'root.pem', 'ann.key'], 'None of the certificates'],
-      [['ann.pem', 'ann.key', 'ec.pem', 'root.pem'], 'may not sign certificates'],
+      [['ann.pem', 'ann.key', 'ec.pem', 'root.pem'], 'is not allowed to sign certificates'],
       [['mail.pem', 'mail.key', 'root.pem'], 'not meant for TLS servers'],
       [['outside.pem', 'outside.key', 'root.pem'], 'Clients would refuse'],
       [['ec.pfx'], 'PKCS #12'],
@@ -193,14 +195,14 @@ describe('a change of trust', () => {
   it('trusts only the lowest authority of a chain', async () => {
     const chain = company.text('root.pem') + company.text('ec.pem') + company.text('ann.pem');
     expect(await clientCasIn([chain], Date.now())).toEqual([company.text('ec.pem')]);
-    expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is no CA');
+    expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is not a CA');
   });
 
   it("says whose clients an authority's number shuts out, and refuses the cluster's own", async () => {
     const serial = company.openssl('x509', '-in', 'ec.pem', '-noout', '-serial');
     const [change, known] = [{ kind: 'revokeSerial', serial } as const, [company.text('ec.pem')]];
     const { warnings } = await planTrust(change, { ...facts, before: { clientCas: known, revoked: [] } });
-    expect(warnings.join()).toContain('CN=ec. All its clients are refused');
+    expect(warnings.join()).toContain('CN=ec. All its clients will be refused');
     expect(await refusal(planTrust(change, { ...facts, authorities: known }))).toContain('of orders itself');
   });
 
@@ -209,6 +211,6 @@ describe('a change of trust', () => {
     const { after } = await planTrust(change, facts);
     expect(after.revoked).toMatchObject([{ serial: '7', issuer: 'O=Example\nCN=ec', name: 'ann' }]);
     expect((await planTrust(change, { ...facts, before: after })).after).toEqual(after);
-    expect(await refusal(planTrust({ kind: 'revokeSerial', serial: 'ann' }, facts))).toContain('no serial number');
+    expect(await refusal(planTrust({ kind: 'revokeSerial', serial: 'ann' }, facts))).toContain('not a serial number');
   });
 });

@@ -93,7 +93,7 @@ describe.skipIf(!hasSshd)(
             ? await client.clusters.resume({ clusterId: cluster.clusterId })
             : await client.actions.run({ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: 'solo' });
         const { outcome } = await succeeded(client, operationId);
-        expect(outcome).toContain('alpha equals what it was');
+        expect(outcome).toContain('alpha matches its state');
       });
       expect(readdirSync(home)).toEqual([]);
     });

@@ -72,7 +72,10 @@ describe('a running cluster', { timeout: 120_000 }, () => {
 
   it('is seen whole, with history', async () => {
     const view = await whole();
-    expect(view.health).toMatchObject({ level: 'ok', detail: '3 of 3 nodes work, writes need 2; tolerates 1.' });
+    expect(view.health).toMatchObject({
+      level: 'ok',
+      detail: '3 of 3 nodes work, writes need 2; tolerates 1 failure.',
+    });
     expect(view.nodes.map((node) => node.condition).sort()).toEqual(['follower', 'follower', 'leader']);
     const hosts = (await under.client.fleet.get()).hosts;
     expect(hosts.every((host) => host.sample !== null && Math.abs(host.clockOffsetMs ?? 9999) < 1000)).toBe(true);
@@ -151,13 +154,15 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const before = await whole();
     const target = follower(before);
     const operation = await run({ kind: 'failover', clusterId, target: target.nodeId });
-    expect(operation.outcome).toMatch(new RegExp(`handed leadership to ${target.name}, ballot \\d+\\.\\d+(;| within)`));
+    expect(operation.outcome).toMatch(
+      new RegExp(`transferred leadership to ${target.name}, ballot \\d+\\.\\d+(;| within)`),
+    );
     const after = await whole();
     expect(after.leader).toMatchObject({ nodeId: target.nodeId });
     expect(after.leader!.ballot).toBeGreaterThan(before.leader!.ballot);
     const again = await run({ kind: 'failover', clusterId, target: target.nodeId });
-    expect(again).toMatchObject({ outcome: `${target.name} leads already; nothing to do.`, steps: [] });
-    await eventAbout(new RegExp(`^${target.name} leads$`), /under ballot/);
+    expect(again).toMatchObject({ outcome: `${target.name} is already the leader; nothing to do.`, steps: [] });
+    await eventAbout(new RegExp(`^${target.name} is the leader$`), /under ballot/);
   });
 
   it('loses its leader to kill -9 and has it back', async () => {
@@ -167,11 +172,11 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true } });
     const operation = await run({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
     expect(operation.outcome).toMatch(/was killed and restarted; it caught up with the others after [\d.]+ s\./);
-    expect(operation.outcome).toMatch(/leads under ballot \d+\.\d+, after \d+ ms without a leader\./);
+    expect(operation.outcome).toMatch(/is the leader with ballot \d+\.\d+, after \d+ ms without a leader\./);
     const after = await whole();
     expect(after.leader!.ballot).toBeGreaterThan(before.leader!.ballot);
     expect(after.nodes.find((node) => node.nodeId === leader.nodeId)!.sample!.pid).not.toBe(leader.sample!.pid);
-    await eventAbout(/leads$/, /writes were stopped for \d+ ms/);
+    await eventAbout(/is the leader$/, /writes were stopped for \d+ ms/);
   });
 
   it('is cut in two, keeps its quorum, and heals', async () => {
@@ -179,7 +184,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const leader = before.leader!;
     const links = isolate(leader.memberSlot, [1, 2, 3]);
     const cut = await run({ kind: 'partition', clusterId, links, ttlMs: TTL_MS });
-    expect(cut.outcome).toMatch(/^Cut 4 links on 3 nodes \(node-\d cut off from .*\); \d+ messages dropped already\.$/);
+    expect(cut.outcome).toMatch(/^Cut 4 links on 3 nodes \(node-\d cut off from .*\); \d+ messages already dropped\.$/);
     // Each host is sampled at a moment of its own within the second: who leads now may be seen before who follows, and who no longer leads.
     const split = await until(
       'the others work under a leader, and the one before knows that it does not lead',
@@ -191,7 +196,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       },
     );
     expect(split.health.detail).toMatch(
-      /2 of 3 nodes work, writes need 2; tolerates 0 more\. node-\d is cut off by an injected fault\./,
+      /2 of 3 nodes work, writes need 2; tolerates 0 more failures\. node-\d is cut off by an injected fault\./,
     );
     const fault = split.faults[0]!;
     expect(fault).toMatchObject({ state: 'active', links });
@@ -201,7 +206,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const after = await whole();
     expect(after.faults[0]).toMatchObject({ state: 'healed' });
     expect(after.health.level).toBe('ok');
-    await eventAbout(/^Partition$/, /^is healed/);
+    await eventAbout(/^Partition$/, /^was healed/);
   });
 
   it('heals by itself at the deadline, with nobody to heal it', async () => {
@@ -228,16 +233,18 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const action: Action = { kind: 'pause', clusterId, nodeId, ttlMs: TTL_MS };
     const preview = await under.client.actions.preview(action);
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true }, words: { tone: 'fault' } });
-    expect(preview.warnings[0]).toMatch(/leads\. Writes stop for about \d+ ms, until node-\d or node-\d leads\.$/);
+    expect(preview.warnings[0]).toMatch(
+      /is the leader\. Writes stop for about \d+ ms, until node-\d or node-\d becomes the leader\.$/,
+    );
     const paused = await run(action);
-    expect(paused.outcome).toMatch(/^node-\d is paused and resumes after 60 s\. node-\d leads under ballot /);
+    expect(paused.outcome).toMatch(/^node-\d is paused and resumes after 60 s\. node-\d is the leader with ballot /);
     const without = await until('the pause is seen', async () => {
       const view = await cluster();
       return view.nodes.find((node) => node.nodeId === nodeId)?.condition === 'paused' ? view : null;
     });
     expect(without.health.detail).toMatch(new RegExp(`${name} is paused until \\d\\d:\\d\\d:\\d\\d UTC\\.`));
     expect((await under.client.actions.preview(action)).warnings).toEqual([
-      `${name} is paused already; nothing to do.`,
+      `${name} is already paused; nothing to do.`,
     ]);
 
     await under.engine.close();
@@ -273,10 +280,10 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is stopped.`);
     // At once, not with its host's next sample.
     expect((await cluster()).nodes.find((one) => one.nodeId === node.nodeId)?.condition).toBe('stopped');
-    expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is stopped already; nothing to do.`);
+    expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is already stopped; nothing to do.`);
     const started = await ended(under.client, (await under.client.actions.run(act('nodeStart'))).operationId);
     expect(started).toMatchObject({ state: 'succeeded' });
-    expect(started.outcome).toMatch(/runs; it caught up with the others/);
+    expect(started.outcome).toMatch(/is running; it caught up with the others/);
     await whole();
   });
 
@@ -288,7 +295,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await run({ kind: 'nodeStop', clusterId, nodeId: alive! });
     const outcomes: (string | null)[] = [];
     for (const { nodeId } of nodes) outcomes.push((await run({ kind: 'nodeStart', clusterId, nodeId })).outcome);
-    expect(outcomes[0]).toBe(`${nodes[0]?.name} runs; it waits for a quorum: 1 of 3 nodes are running.`);
+    expect(outcomes[0]).toBe(`${nodes[0]?.name} is running; it is waiting for a quorum: 1 of 3 nodes are running.`);
     expect(outcomes.slice(1).join()).toMatch(/(caught up with the others after .*){2}/);
     await whole();
   });

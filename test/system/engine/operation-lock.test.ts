@@ -108,7 +108,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     };
     const said = await takeOver().finally(() => asleep.kill());
     expect(said).toMatch(/^ended failed .*"kind":"lockLost"/);
-    expect(said).toContain('another one took it');
+    expect(said).toContain('another operation took it');
     expect(new Set(records()).size).toBe(1);
     expect(locks()).toEqual([null, null, null]);
   });

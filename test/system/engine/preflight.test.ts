@@ -51,7 +51,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
     expect(hosts).toHaveLength(3);
     for (const { items } of hosts) {
       const found = (check: string) => items.find((item) => item.check === check);
-      expect(found('disk sync')?.found).toMatch(/^fdatasync p50 [\d.]+ ms, p99 [\d.]+ ms of \d+/);
+      expect(found('disk sync')?.found).toMatch(/^fdatasync p50 [\d.]+ ms, p99 [\d.]+ ms in \d+ samples/);
       expect(found('clock')?.found).toMatch(/from the median of 3 hosts$/);
       expect(found('memory')?.found).toMatch(/[MG]iB of [\d.]+ [MG]iB available$/);
     }

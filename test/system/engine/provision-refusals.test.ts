@@ -84,7 +84,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
       expect(added.reachability.state).toBe('hostKeyUnknown');
       expect(added.reachability.offeredKey?.fingerprint).toBe(labHost(at).hostKeyFingerprint);
       const wrong = { hostId: added.hostId, fingerprint: `SHA256:${'A'.repeat(43)}` };
-      expect((await failureOf(under.client.hosts.trustKey(wrong)))?.message).toMatch(/not the one/);
+      expect((await failureOf(under.client.hosts.trustKey(wrong)))?.message).toMatch(/does not match the key/);
       const trusted = await trust(added);
       expect(trusted.reachability.state).toBe('reachable');
       expect(trusted.facts?.home).toBe(labHost(at).home);
@@ -109,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
       expect(await failureOf(call({ ...other, name: 'renamed' }))).toMatchObject({
         kind: expect.stringMatching(/hostKeyMismatch|refused/),
         message: expect.stringContaining(
-          `by ${labHost(0).hostKeyFingerprint}, and not by the key ${other.fingerprint}`,
+          `through ${labHost(0).hostKeyFingerprint}, and it does not have the key ${other.fingerprint}`,
         ),
       });
     const same = await under.client.hosts.trustKey({ hostId, fingerprint: labHost(0).hostKeyFingerprint });
@@ -172,7 +172,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     await once(server, 'listening');
     const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
     const failure = await failureOf(under.client.clusters.create({ name: 'orders', hostIds, ...ports }));
-    expect(failure?.message).toMatch(/op-2: Something else listens on port 17380/);
+    expect(failure?.message).toMatch(/op-2: Another process is listening on port 17380/);
     server.close();
     await once(server, 'close');
     const plan = await under.client.clusters.plan({ name: 'orders', hostIds, ...ports });
@@ -200,7 +200,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     const { clusterId } = applied;
     expect((await ended(under.client, applied.operationId)).failure).toMatchObject({
       kind: 'stalePlan',
-      message: expect.stringMatching(/op-3: .*\.synod was absent, is folder/),
+      message: expect.stringMatching(/op-3: .*\.synod was absent, is now folder/),
     });
     expect(existsSync(join(labHost(0).home, '.synod'))).toBe(false);
     expect((await under.client.fleet.get()).clusters).toMatchObject([{ lifecycle: 'incomplete' }]);
@@ -212,7 +212,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     const { hostId } = hostOf(0);
     const change = { kind: 'add', clusterId, hostId, peerPort: null, clientPort: null, dataFolder: null } as const;
     expect((await under.client.clusters.previewMembers(change)).refusals).toEqual([
-      expect.stringMatching(/op-1 carries node-1/),
+      expect.stringMatching(/op-1 already hosts node-1/),
     ]);
     await expect(under.client.hosts.remove({ hostId: hostOf(0).hostId })).rejects.toMatchObject({
       data: { kind: 'hostInUse' },
@@ -252,7 +252,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
           expect.stringMatching(/op-2: .* mounted read-only/),
         ]);
         execFileSync('mount', ['-o', 'remount,rw,noexec,size=2g', home]);
-        expect(await refusal()).toEqual([expect.stringMatching(/op-2: Programs may not be run/)]);
+        expect(await refusal()).toEqual([expect.stringMatching(/op-2: Programs cannot be run/)]);
         // A check of the host says the same, and a plan warns of what only the check fails.
         const { items } = await under.client.hosts.check({ hostId: hostOf(1).hostId });
         const said = (check: string) => {

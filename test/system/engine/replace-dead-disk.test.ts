@@ -61,8 +61,10 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
       return failure;
     };
     const kept = await client.clusters.previewMembers({ ...replace, dataFolder: null, keepsDisk: true });
-    expect(kept.warnings).toContain(`The data of the new node go to ${disk}, where those of node-3 were.`);
-    expect((await refused(`${disk}-mistyped`))?.message).toMatch(/no folder .* Nothing was changed/);
+    expect(kept.warnings).toContain(`The new node will store its data in ${disk}, which node-3 also used.`);
+    expect((await refused(`${disk}-mistyped`))?.message).toMatch(
+      /data directory .* does not exist.* Nothing was changed/,
+    );
     await ended(client, (await client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId);
     expect(mount('-o', 'remount,ro')).toBe(0);
     const stranger = createServer().listen(ports.peerPort, hosts[2]?.address);
@@ -70,7 +72,7 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     const inUse = await refused(null).finally(() => stranger.close());
     expect(inUse).toMatchObject({
       kind: 'portInUse',
-      nextStep: expect.stringContaining('give the new node other ports'),
+      nextStep: expect.stringContaining('specify other ports for the new node'),
     });
     // The folder takes writes and passes the check, but the node's folder in it cannot be made.
     const blocked = join(consoles.dist, 'blocked');
@@ -79,10 +81,12 @@ describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout:
     expect(spawnSync('mount', ['-t', 'tmpfs', '-o', 'ro', 'tmpfs', inner]).status).toBe(0);
     const failing = begin({ ...replace, dataFolder: blocked }).then((operationId) => ended(client, operationId));
     const { failure } = await failing.finally(() => spawnSync('umount', ['-l', inner]));
-    expect(failure?.message).toMatch(/node-3 is out of orders.* one voter less/);
+    expect(failure?.message).toMatch(/node-3 was removed from orders.* one voter fewer/);
     expect(failure?.message).not.toMatch(/nothing was changed/i);
     const replaced = await done({ ...replace, dataFolder: null });
-    expect(replaced.outcome).toMatch(/votes in place of node-3.* 3 of them work.* d-3 is not cleaned.*Read-only/s);
+    expect(replaced.outcome).toMatch(
+      /has replaced node-3 as a voter.* 3 of them working.* d-3 was not cleaned up.*Read-only/s,
+    );
     expect((await clusterNow())?.leaving).toMatchObject([{ nodeId }]);
     expect(mount('-o', 'remount,rw')).toBe(0);
     await done({ kind: 'remove', clusterId, nodeId });

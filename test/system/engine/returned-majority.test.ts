@@ -141,7 +141,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
 
     const early = { clusterId, path: join(stateDir, 'early.backup'), generation: 1, force: false, why: null };
     const { outcome } = await succeeded(under.client, (await under.client.backups.take(early)).operationId);
-    expect(outcome).toContain('host-2 and host-3 did not answer, and may have later writes');
+    expect(outcome).toContain('host-2 and host-3 did not respond, and may have later writes');
 
     // Without the survivor, nothing tells the former members.
     await under.engine.close();
@@ -150,7 +150,9 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     await put(second, 'after the recovery');
     await answerAgain([...logins.keys()]);
     under = await startEngine(stateDir, resources);
-    await clusterWhere(({ unfinished }) => unfinished.filter((text) => text.includes('stopped for good')).length === 2);
+    await clusterWhere(
+      ({ unfinished }) => unfinished.filter((text) => text.includes('permanently stopped')).length === 2,
+    );
     const { generations } = await under.client.restores.setAside({ clusterId });
     expect(generations.map(({ copies }) => copies.map(({ node, isFormer }) => [node, isFormer]))).toEqual([
       [

@@ -94,7 +94,7 @@ it('names a changed installation, and takes the file that its advice asks for', 
   writeFileSync(installed, 'changed');
   const runtimes = runtimesWith({ arm64: installed });
   const { failure } = await runtimes.pathFor('aarch64', 'db1').catch((error) => error);
-  expect(failure.message).toContain(`${installed} has another digest`);
+  expect(failure.message).toContain(`${installed} has the wrong digest`);
   expect(failure.message).toContain('404');
   expect(JSON.stringify(failure)).not.toContain('secret');
   copyFileSync(packageOf(PROGRAM), /save it here as (\S+),/.exec(failure.nextStep)?.[1] ?? '');
@@ -123,12 +123,12 @@ it('does not blame the network for a cache that cannot be written', async () => 
   writeFileSync(join(folder, 'cache'), '');
   const { failure } = await shipped(runtimesWith()).catch((error) => error);
   expect(failure.message).toContain('cannot be stored');
-  expect(failure.nextStep).toContain(`Make ${join(folder, 'cache')} a folder`);
+  expect(failure.nextStep).toContain(`Make sure that ${join(folder, 'cache')} is a writable directory`);
 });
 
 it('names a registry that is no URL, and needs none for a file that was brought', async () => {
   vi.stubEnv('npm_config_registry', 'no url');
-  await expect(shipped(runtimesWith())).rejects.toThrow('registry is no URL');
+  await expect(shipped(runtimesWith())).rejects.toThrow('registry setting is not a valid URL');
   copyFileSync(packageOf(PROGRAM), join(folder, 'cache/node-test-1.2.3.tgz'));
   expect(await shipped(runtimesWith())).toBe(PROGRAM);
 });

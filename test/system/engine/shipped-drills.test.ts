@@ -104,7 +104,7 @@ describe('a seeded bug', { timeout: 400_000 }, () => {
   });
 
   it.each([
-    ['a resumed watch skips an event', 'watch errors', /left out revision/],
+    ['a resumed watch skips an event', 'watch errors', /skipped revision/],
     ['leases end early', 'early lease ends', /was gone after/],
   ])('fails it, if %s', async (_, expectation, words) => {
     expect((await failureBy(expectation, 'paused-leader')).summary).toMatch(words);

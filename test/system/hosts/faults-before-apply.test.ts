@@ -54,7 +54,7 @@ const faults: readonly Fault[] = [
     happens: "sed -i 's/NOPASSWD: //' /etc/sudoers.d/lab",
     cure: "sed -i 's/^ops .*/ops ALL=(ALL) NOPASSWD: ALL/' /etc/sudoers.d/lab",
     kind: 'sudoPasswordNeeded',
-    says: /On db1, sudo asks for the password of ops/,
+    says: /On db1, sudo requires the password of ops/,
     nextStep: /Enter the password when asked/,
   },
   {
@@ -63,8 +63,8 @@ const faults: readonly Fault[] = [
     happens: 'mv /usr/bin/sudo /usr/bin/sudo.gone',
     cure: 'mv /usr/bin/sudo.gone /usr/bin/sudo',
     kind: 'sudoRefused',
-    says: /ops may not become root on db1: there is no sudo/,
-    nextStep: /log in as root, or use the home place/,
+    says: /ops is not allowed to become root on db1: there is no sudo/,
+    nextStep: /log in as root, or use the home installation mode/,
   },
   {
     what: 'a host key that changed',
@@ -81,7 +81,7 @@ const faults: readonly Fault[] = [
     happens: `systemd-run --quiet --unit squatter perl -MIO::Socket::INET -e 'IO::Socket::INET->new(LocalPort => 2380, Listen => 1)->accept' && until ss -Hltn sport = :2380 | grep -q .; do sleep 0.1; done`,
     cure: 'systemctl stop squatter',
     kind: 'portInUse',
-    says: /Something else listens on port 2380/,
+    says: /Another process is listening on port 2380/,
     nextStep: /ss -ltnp 'sport = :2380'/,
   },
   {
@@ -90,8 +90,8 @@ const faults: readonly Fault[] = [
     happens: `mkdir -p ${personality} && printf '[Service]\\nPersonality=x86\\n' > ${personality}/x86.conf && systemctl daemon-reload && systemctl restart ssh`,
     cure: `rm -r ${personality} && systemctl daemon-reload && systemctl restart ssh`,
     kind: 'wrongArchitecture',
-    says: /db1 is i686, and there is a runtime for .* only/,
-    nextStep: /another architecture/,
+    says: /db1 is i686, but a runtime is available for .* only/,
+    nextStep: /a supported architecture/,
   },
   {
     what: 'a foreign file where ours should go',

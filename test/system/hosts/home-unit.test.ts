@@ -44,7 +44,9 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
     const hostId = await addLabHost(under.client, host, { name: 'root', user: 'root' });
     const refusals = async (dataFolders: Record<string, string>) =>
       (await under.client.clusters.plan({ ...solo, hostIds: [hostId], place: 'system', dataFolders })).refusals;
-    expect(await refusals({ [hostId]: '/home/ops' })).toEqual([expect.stringContaining('its unit hides /home')]);
+    expect(await refusals({ [hostId]: '/home/ops' })).toEqual([
+      expect.stringContaining('its systemd unit hides /home'),
+    ]);
     await host.root('mkdir /var/lib/synod; mount -t tmpfs -o size=8m tmpfs /var/lib/synod');
     const small = await refusals({});
     await host.root('umount /var/lib/synod; rmdir /var/lib/synod');
@@ -84,7 +86,7 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
 
     const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'solo' } as const;
     const { outcome } = await succeeded(client, (await client.actions.run(destroy)).operationId);
-    expect(outcome).toContain('alpha equals what it was');
+    expect(outcome).toContain('alpha matches its state');
     expect(await capture()).toBe(before);
   });
 });

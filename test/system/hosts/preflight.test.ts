@@ -59,10 +59,10 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     const { items, links } = await check();
     for (const each of items) {
       expect(found(each, 'file system')).toMatchObject({ verdict: 'pass', found: 'ext4 at /srv/data' });
-      expect(found(each, 'privilege')?.found).toBe('ops may become root with sudo');
+      expect(found(each, 'privilege')?.found).toBe('ops can become root with sudo');
       expect(found(each, 'service manager')).toMatchObject({
         verdict: 'pass',
-        found: expect.stringMatching(/^systemd; ops will be made to linger/),
+        found: expect.stringMatching(/^systemd; lingering will be enabled for ops/),
       });
       expect(found(each, 'disk sync')?.verdict).not.toBe('unknown');
     }

@@ -55,12 +55,12 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
       const request = { name: `vault-${place}`, hostIds, peerPort: null, clientPort: null, place };
       const started = await under.client.clusters.create(request);
       const { outcome } = await succeeded(under.client, started.operationId);
-      expect(outcome).toMatch(/ serves on 3 nodes/);
+      expect(outcome).toMatch(/ is serving on 3 nodes/);
       const { clusterId } = started;
       expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
       const destroy = { kind: 'clusterDestroy', clusterId, confirmName: request.name } as const;
       const gone = await succeeded(under.client, (await under.client.actions.run(destroy)).operationId);
-      expect(gone.outcome?.match(/equals what it was/g)).toHaveLength(3);
+      expect(gone.outcome?.match(/matches its state/g)).toHaveLength(3);
       expect(await captures()).toEqual(before);
     },
   );

@@ -231,7 +231,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     );
     const change = { clusterId, nodeId, hostId: hostId(4), dataFolder: '/srv/data', peerPort: null, clientPort: null };
     const operation = await done({ kind: 'replace', ...change });
-    expect(operation.outcome).toMatch(/node-4 on db4 votes in place of node-2.*db2 is not cleaned/);
+    expect(operation.outcome).toMatch(/node-4 on db4 has replaced node-2 as a voter.*db2 was not cleaned up/);
     expect((await clusterOf(clusterId)).unfinished.join(' ')).toContain('node-2 on db2 was removed');
     await nothingToDo(clusterId);
     await host.boot();
@@ -241,7 +241,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     expect((await clusterOf(clusterId)).quorum).toMatchObject({ voters: 3, working: 3 });
     expect(await valuesOf(clusterId)).toEqual(['kept', 'kept', 'kept']);
     const cleaned = await done({ kind: 'remove', clusterId, nodeId });
-    expect(cleaned.outcome).toMatch(/gone from db2\. db2 equals what it was at/);
+    expect(cleaned.outcome).toMatch(/deleted from db2\. db2 matches its state at/);
     expect((await clusterOf(clusterId)).leaving).toEqual([]);
   });
 });

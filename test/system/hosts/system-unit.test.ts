@@ -53,7 +53,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running', restarts: 0 });
     await until('figures', () => agent.latest(nodeId)?.node?.role === 'leader', PATIENCE_MS);
     expect(await ofUnit('ActiveState')).toBe('active');
-    await until('the status', async () => (await ofUnit('StatusText')) === 'it answers', PATIENCE_MS);
+    await until('the status', async () => (await ofUnit('StatusText')) === 'it is running', PATIENCE_MS);
     expect(await service()).toMatchObject({ state: 'running', reason: null });
     const pid = await ofUnit('MainPID');
     expect((await host.root(`ps -o user= -p ${pid}; stat -c '%U %a' ${dataDir} ${config}`)).trim().split('\n')).toEqual(

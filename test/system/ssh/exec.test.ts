@@ -144,7 +144,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(await runForSixSeconds(':')).toMatchObject({
         reason: {
           kind: 'outcomeUnknown',
-          problem: expect.stringContaining('the command printed nothing and was not seen to work for 4 s') as string,
+          problem: expect.stringContaining('the command printed nothing and showed no activity for 4 s') as string,
         },
       });
     });

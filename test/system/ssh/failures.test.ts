@@ -56,7 +56,7 @@ async function failure(of: SshTarget, connectTimeoutMs = 3000): Promise<SshError
 }
 
 it.skipIf(!hasSshd).for([
-  ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256', /forbids Ed25519|no key of the type ssh-ed25519/],
+  ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256', /forbids Ed25519|does not accept keys of type ssh-ed25519/],
   ['KexAlgorithms sntrup761x25519-sha512@openssh.com', /no key exchange algorithm.*the system's ssh/s],
 ] as const)('a host with "%s" has that named', async ([line, named], { onTestFinished }) => {
   const place = await startOpenSsh(line);
@@ -149,7 +149,7 @@ describe('host keys', () => {
     expect(changed).toMatchObject({ kind: 'hostKeyChanged' });
     const [shown, known] = lab.hosts.map((host) => host.hostKeyFingerprint);
     expect(changed.problem).toContain(
-      `it shows ssh-ed25519 ${shown}, line 2 of ${knownHostsPath} has ssh-ed25519 ${known}`,
+      `it presents ssh-ed25519 ${shown}, but line 2 of ${knownHostsPath} has ssh-ed25519 ${known}`,
     );
     expect(changed.nextStep).toContain(`ssh-keygen -R '${place}' -f '${knownHostsPath}'`);
     await writeFile(knownHostsPath, `@revoked ${place} ${lab.hosts[0]?.hostPublicKey}\n`);
@@ -192,8 +192,8 @@ describe('logging in', () => {
     const at = { ...target, address: 'no-such-host.invalid' };
     for (const [path, why] of [
       [join(folder, 'none'), 'there is no such file'],
-      [folder, 'it is a folder'],
-      [noKey, 'it is no private key that is understood'],
+      [folder, 'it is a directory'],
+      [noKey, 'it is not a private key in a supported format'],
       [publicKey, 'it is a public key'],
     ] as const)
       expect(await failure({ ...at, auth: [{ kind: 'key', path }] })).toMatchObject({
@@ -218,8 +218,8 @@ describe('logging in', () => {
     await pool.connection({ ...target, auth: [{ kind: 'key', path, passphrase: async () => 'open sesame' }] });
     pool.close();
     const error = await failure({ ...target, auth: [{ kind: 'key', path, passphrase: async () => 'swordfish' }] });
-    const needed = { kind: 'passphraseNeeded', nextStep: `Give the passphrase of ${path}; it is not written down.` };
-    expect(error).toMatchObject({ ...needed, problem: `the passphrase that was given does not open the key ${path}` });
+    const needed = { kind: 'passphraseNeeded', nextStep: `Enter the passphrase for ${path}. It is not saved to disk.` };
+    expect(error).toMatchObject({ ...needed, problem: `the passphrase does not decrypt the key ${path}` });
     expect(JSON.stringify([error, error.message])).not.toContain('swordfish');
     expect(await failure({ ...target, auth: [{ kind: 'key', path }] })).toMatchObject(needed);
   });

@@ -120,7 +120,9 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
   });
 
   it('say when they may not, or cannot, connect on', async () => {
-    expect((await failure('closed')).problem).toMatch(/^jump host db2 .*: it may not connect to 127\.0\.0\.4/);
+    expect((await failure('closed')).problem).toMatch(
+      /^jump host db2 .*: it is not allowed to connect to 127\.0\.0\.4/,
+    );
     home.write(`${hostLines('gate', gate)}Host gone\n HostName 127.0.0.9\n Port 9\n ProxyJump gate\n`);
     expect((await failure('gone')).problem).toMatch(/^jump host gate .*: it cannot connect to 127\.0\.0\.9 port 9/);
   });
@@ -178,7 +180,7 @@ describe.runIf(hasSshd)('a ProxyCommand', { timeout: 60_000 }, () => {
     const home = configuredHome(folder);
     home.write(hostLines('db1', place, 'ProxyCommand sh -c "echo no way to %h >&2; exit 3"'));
     const error = await pool.connection(await home.target('db1')).catch((caught: SshError) => caught);
-    expect((error as SshError).problem).toContain('ended with exit code 3: no way to 127.0.0.6');
+    expect((error as SshError).problem).toContain('exited with code 3: no way to 127.0.0.6');
   });
 
   it('is quoted when it has ended before its turn to connect came', async () => {

@@ -185,7 +185,7 @@ describe('what is left behind', () => {
   it('is not kept behind a link', async () => {
     await mkdir(join(folder, 'elsewhere'));
     await symlink(join(folder, 'elsewhere'), root);
-    await expect(up(1)).rejects.toThrow('behind a link');
+    await expect(up(1)).rejects.toThrow('behind a symbolic link');
     await rm(root);
   });
 

@@ -95,7 +95,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
       );
       expect(await failure(await target({ transport: 'builtin' }))).toMatchObject({
         kind: 'authFailed',
-        nextStep: expect.stringContaining(`ssh: only that can use the certificate ${certificate}`) as string,
+        nextStep: expect.stringContaining(`ssh: only that client can use the certificate ${certificate}`) as string,
         remedies: [{ kind: 'useOpenSsh' }],
       });
       const connection = await pool.connection(await target({}));
@@ -112,7 +112,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     const { nextStep } = await failure(
       await target({ transport: 'builtin', auth: { kind: 'key', path: key('token') } }),
     );
-    expect(nextStep).toContain(`only that can use the hardware key ${key('token')}`);
+    expect(nextStep).toContain(`only that client can use the hardware key ${key('token')}`);
   });
 
   it('asks for a passphrase, again when it was wrong, and never shows it', async () => {

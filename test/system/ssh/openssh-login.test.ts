@@ -189,7 +189,10 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     home.write(`Host strict\n HostName 127.0.0.1\n Port ${port}\n`);
     const error = await failure('strict', way);
     server.close();
-    expect(error).toMatchObject({ kind: 'protocol', problem: 'it ended the connection before the SSH handshake' });
+    expect(error).toMatchObject({
+      kind: 'protocol',
+      problem: 'the host closed the connection before the SSH handshake',
+    });
     expect(error.nextStep).toMatch(/^Wait a minute/);
   });
 

@@ -99,7 +99,9 @@ describe('the search', { timeout: 60_000 }, () => {
     for (const slot of [1, 2]) await new AgedNode(dataDirs[slot - 1]!, slot, life).runUntil(nowUnixMs);
     const [founded, grown] = [searchingConsole(dataDirs, life), searchingConsole(dataDirs, life)];
     await founded.search();
-    expect(founded.gaps()).toMatchObject([{ reason: 'noRecord', text: 'node-3 has no flight record of this period.' }]);
+    expect(founded.gaps()).toMatchObject([
+      { reason: 'noRecord', text: 'node-3 has no flight record for this period.' },
+    ]);
     Object.assign(grown.parts.store.getMember('n-00000003')!, { joined: { contacts: [] } });
     await grown.search();
     expect(grown.gaps()).toEqual([]);

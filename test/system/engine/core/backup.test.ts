@@ -111,7 +111,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const cutOff = join(stateDir, 'other.backup.0123abcd.part');
     writeFileSync(cutOff, was.subarray(0, was.length / 2));
     const { outcome } = await succeeded(under.client, (await take(true)).operationId);
-    expect(outcome).toContain(`The same folder contains unfinished backups: ${cutOff} (`);
+    expect(outcome).toContain(`The same directory contains unfinished backups: ${cutOff} (`);
     rmSync(cutOff);
     expect(readFileSync(file).equals(was)).toBe(false);
     const listed = async () =>
@@ -141,7 +141,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const started = await restore(file, 'copy');
     expect(started.manifest).toEqual(manifest);
     const operation = await succeeded(under.client, started.operationId);
-    expect(operation.outcome).toMatch(/copy serves on 3 nodes/);
+    expect(operation.outcome).toMatch(/copy is serving on 3 nodes/);
     const [from] = await clientsOf(clusterId);
     const restored = await clientsOf(started.clusterId);
     if (!from) throw new Error('there is no client');

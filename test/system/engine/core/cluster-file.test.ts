@@ -73,7 +73,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
     given({ ...wrongKey, ca: undefined, place: 'system', 'peer-port': 1234 }),
   );
   expect(refusals.join()).toMatch(
-    /not by the key.*"place" cannot change.*"peer-port" cannot change.*"ca" cannot change/,
+    /does not have the key.*"place" cannot change.*"peer-port" cannot change.*"ca" cannot change/,
   );
 
   const constrained = [...AS_AUTHORITY, 'nameConstraints=critical,permitted;IP:192.0.2.0/255.255.255.0'];
@@ -85,7 +85,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
     return (await client.clusterFiles.plan(given({ ...first, ca, hosts: [one] }))).refusals.join();
   };
   expect(await refusalsUnder('foreign', 'namesake')).toContain('another root');
-  expect(await refusalsUnder('narrow', 'root')).toContain(`may not sign for ${db1?.address}`);
+  expect(await refusalsUnder('narrow', 'root')).toContain(`is not allowed to sign for ${db1?.address}`);
   expect(await refusalsUnder('new', 'root')).toBe('');
 
   const second = {
@@ -106,7 +106,7 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
     commands.some(({ command }) => command.includes('release the operation lock')),
   );
   expect(entries.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['membersChange', 'clusterCreate']));
-  expect(releasing.map(({ title }) => title)).toEqual(['Apply the file of orders']);
+  expect(releasing.map(({ title }) => title)).toEqual(['Apply the cluster file for orders']);
   expect(consoles.namesAt('locks').flat()).toEqual([]);
 
   expect(hasNothingToDo(await client.clusterFiles.plan(given(second)))).toBe(true);

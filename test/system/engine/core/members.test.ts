@@ -115,17 +115,17 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
   it('grow from three to four, and lose their leader', async () => {
     const gapMs = await underLoad(async () => {
       const operation = await done(add(4));
-      expect(operation.outcome).toMatch(/node-4 on d-4 votes\. orders has 4 voters, and 4 of them work/);
+      expect(operation.outcome).toMatch(/node-4 on d-4 is now a voter\. orders has 4 voters, 4 of them working/);
       expect(await refusals(add(4))).toEqual([]);
       const elsewhere = { kind: 'add', clusterId, hostId: hostId(4), ...anyPorts, dataFolder: '/srv' } as const;
-      expect(await refusals(elsewhere)).toEqual([expect.stringMatching(/^node-4 has joined already/)]);
+      expect(await refusals(elsewhere)).toEqual([expect.stringMatching(/^node-4 has already joined/)]);
 
       expect(await standings()).toEqual({ hosts: ['d-1', 'd-2', 'd-3', 'd-4'], voters: 4 });
       await nothingToDo();
       const leader = (await cluster()).leader?.nodeId ?? '';
       const removed = await done({ kind: 'remove', clusterId, nodeId: leader });
-      expect(removed.steps.map(({ step }) => step)).toContain('Hand over');
-      expect(removed.outcome).toContain('equals what it was at');
+      expect(removed.steps.map(({ step }) => step)).toContain('Transfer leadership');
+      expect(removed.outcome).toContain('matches its state at');
     });
     const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
       .filter(({ text }) => text.startsWith('under ballot'))
@@ -150,7 +150,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     rmSync(consoles.pathAt(number - 1, 'nodes', nodeId, 'data'), { recursive: true });
     const { failure } = await act('nodeStart');
     expect(readFileSync(consoles.pathAt(number - 1, 'nodes', nodeId, 'log', 'node.log'), 'utf8')).toMatch(
-      /replace the node: the other nodes have its data, and the new one may be on this host/,
+      /replace the node: the other nodes have its data, and the new node can use the same host/,
     );
     const command = `synod cluster replace-node orders ${lost?.name} ${at.hosts[number - 1]?.name}`;
     expect(printed(failure)).toContain(command);
@@ -171,11 +171,12 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       const killed = { stateDir: at.stateDir, resources, work: ['members', 'orders', JSON.stringify(change)] };
       await killAtStep(killed, 'Catch up');
       at = await consoles.again(at, resources);
-      const goesOn = /is to replace .* there\. Replace it again .*synod cluster replace-node orders /;
+      const goesOn =
+        /is meant to replace .* on the same host\. Run the replacement again .*synod cluster replace-node orders /;
       await snapshotWhere(at.client, ({ clusters: [one] }) =>
         goesOn.test(`${one?.unfinished.join(' ')} ${printed(one)}`),
       );
-      expect((await done(change)).outcome).toMatch(/votes in place of .*, on the same host .* 3 of them work/);
+      expect((await done(change)).outcome).toMatch(/has replaced .* as a voter, on the same host .* 3 of them working/);
     });
     expect((await cluster()).leaving).toEqual([]);
     expect(namesOn(number)).toEqual([await nodeOn(number)]);
@@ -192,8 +193,10 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const nodeId = node?.nodeId ?? '';
     await underLoad(async () => {
       const operation = await done({ kind: 'move', clusterId, nodeId, dataFolder });
-      expect(operation.outcome).toContain(`has caught up on ${dataFolder}/synod/${nodeId}/data`);
-      expect(operation.steps.find(({ step }) => step === 'Copy the data')?.detail).toMatch(/files, equal by SHA-256/);
+      expect(operation.outcome).toContain(`has caught up and now uses ${dataFolder}/synod/${nodeId}/data`);
+      expect(operation.steps.find(({ step }) => step === 'Copy the data')?.detail).toMatch(
+        /files, verified with SHA-256/,
+      );
     });
     expect(readdirSync(join(dataFolder, 'synod', nodeId, 'data'))).toEqual(expect.arrayContaining(['log', 'recorder']));
     expect(readdirSync(consoles.pathAt(number - 1, 'nodes', nodeId))).not.toContain('data.moved');

@@ -117,7 +117,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     if (isKnown) appendFileSync(knownHosts, `[${to.address}]:${to.port} ${key}`);
     const changing = under.client.hosts.change({ hostId, ...to });
     await expect(changing).rejects.toMatchObject({
-      data: { kind: 'refused', message: expect.stringContaining('Another machine than host-3 answers at 127.66.0.9') },
+      data: { kind: 'refused', message: expect.stringContaining('A machine other than host-3 responds at 127.66.0.9') },
     });
     expect((await hostNamed('host-3')).address).toBe(address);
   });
@@ -156,13 +156,13 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const toTwo = { hostId: one.hostId, address: two.address, port: two.port };
     expect(await under.client.hosts.previewChange(toTwo)).toMatchObject({
       refusals: [],
-      warnings: expect.arrayContaining([expect.stringContaining(`host-2 is on record at ${two.address}, too`)]),
+      warnings: expect.arrayContaining([expect.stringContaining(`host-2 is also registered at ${two.address},`)]),
     });
     const { host: moved, operationIds } = await under.client.hosts.change(toTwo);
     expect(moved.reachability.state).toBe('reachable');
     expect(await ended(under.client, operationIds[0] ?? '')).toMatchObject({
       state: 'failed',
-      failure: { kind: 'hostsLeft', message: expect.stringContaining('host-2 does not answer') },
+      failure: { kind: 'hostsLeft', message: expect.stringContaining('host-2 does not respond') },
     });
     // What answers there is not taken for it.
     const { host } = await under.client.hosts.check({ hostId: two.hostId });
@@ -182,7 +182,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
 
   it('is renamed at a console without the key that signs the record, which says that it wrote none', async () => {
     const { hostId } = (await second.client.fleet.get()).hosts[0] ?? { hostId: '' };
-    const waiting = [expect.stringMatching(/keep their record of host-1 as it is.* key/)];
+    const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
     const preview = await second.client.hosts.previewChange({ hostId, name: 'db1' });
     expect(preview).toMatchObject({ runs: [expect.stringContaining('log in')], warnings: waiting, refusals: [] });
     expect(await second.client.hosts.change({ hostId, name: 'db1' })).toMatchObject({
@@ -210,7 +210,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
     const [first, second] = await Promise.allSettled(names.map((name) => under.client.hosts.change({ hostId, name })));
     if (first?.status !== 'fulfilled') throw first?.reason;
-    expect(second).toMatchObject({ reason: { data: { message: expect.stringContaining('wait for its end') } } });
+    expect(second).toMatchObject({ reason: { data: { message: expect.stringContaining('wait for it to finish') } } });
     const operation = await succeeded(under.client, first.value.operationIds[0] ?? '');
     expect(operation.steps.map(({ step }) => step)).toEqual(['Lock', 'Record']);
     const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
@@ -225,7 +225,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const to = { peerAddress: '127.66.4.1', listenPeer: '127.66.4.2', clientAddress: '127.66.4.3' };
     await addresses.serveAt('127.66.4.9', peerPort, (socket) => socket.end('another program'));
     expect((await under.client.hosts.previewChange({ hostId, ...to, peerAddress: '127.66.4.9' })).refusals).toEqual(
-      Array.from({ length: 2 }, () => expect.stringContaining(`does not reach 127.66.4.9 port ${peerPort}`)),
+      Array.from({ length: 2 }, () => expect.stringContaining(`cannot reach 127.66.4.9 port ${peerPort}`)),
     );
     await addresses.translate(to.peerAddress, to.listenPeer, peerPort);
     const settings = { tlsSans: ['lb.example.test'] };

@@ -126,7 +126,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     const resumed = await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
     expect(resumed).toMatchObject({
       kind: 'clusterDestroy',
-      outcome: expect.stringContaining('gone from all 3 hosts'),
+      outcome: expect.stringContaining('removed from all 3 hosts'),
     });
     const again = await under.client.lab.tryIt({ nodes: 3 });
     clusterId = (await succeeded(under.client, again.operationId)).clusterId ?? '';

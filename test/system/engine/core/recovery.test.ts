@@ -138,7 +138,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       ['away', false],
     ]);
     expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0, knownUntilUnixMs: null });
-    expect(warnings.join()).toMatch(/can form a quorum[^]*earlier release does not stand down by itself/);
+    expect(warnings.join()).toMatch(/can form a quorum[^]*earlier release does not stop automatically/);
 
     rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
     const without = await under.client.recoveries.preview({ clusterId });
@@ -162,7 +162,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(header?.raftTerm).toBeGreaterThan(10n ** 12n);
     expect(readdirSync(join(placeOf(1, survivor.nodeId).dataDir, 'generation-1'))).toContain('superblock');
     const cluster = await clusterWhere(({ quorum }) => quorum.working === 1);
-    expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that was not reached/);
+    expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that has not been reached/);
   });
 
   it('refuses former members of an earlier release, and stops them for good when their hosts answer', async () => {
@@ -192,7 +192,9 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     await under.engine.close();
     writeFileSync(config, own);
     under = await startEngine(stateDir, resources);
-    await clusterWhere(({ unfinished }) => unfinished.filter((text) => text.includes('stopped for good')).length === 2);
+    await clusterWhere(
+      ({ unfinished }) => unfinished.filter((text) => text.includes('permanently stopped')).length === 2,
+    );
     await expect(second.client.get('beside', { serializable: true })).rejects.toBeInstanceOf(Error);
     expect(await exitCodeOf(start(third))).toBe(nodeExitCodes.dataRefused);
     expect(existsSync(join(placeOf(3, third.nodeId).dataDir, 'log'))).toBe(true);

@@ -103,7 +103,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     const turns = turnsOf(operation.steps);
     expect(turns).toHaveLength(3);
     expect(turns.at(-1)).toBe(led);
-    expect(operation.steps.find((step) => step.step === 'Hand over')?.state).toBe('succeeded');
+    expect(operation.steps.find((step) => step.step === 'Transfer leadership')?.state).toBe('succeeded');
     const [entry] = await under.client.audit.list({ limit: 1 });
     expect(entry).toMatchObject({ kind: 'clusterRestart', why: 'a test' });
   });
@@ -128,7 +128,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     const broken = "if (process.argv[2] === 'run') { console.error('this version is broken'); process.exit(1); }";
     const operation = await asVersion(anotherVersion(resources, dist, broken));
     expect(operation).toMatchObject({ state: 'failed' });
-    expect(operation.failure?.message).toMatch(/What (node-\d(, )?){3} ran on before was put back/);
+    expect(operation.failure?.message).toMatch(/The previous files of (node-\d(, )?){3} were restored/);
     expect(operation.steps.filter((step) => step.step === 'Start node' && step.state === 'failed')).toHaveLength(1);
     const { clusters } = await under.client.fleet.get();
     expect(clusters[0]?.nodes.map((node) => node.condition).toSorted()).toEqual(['follower', 'follower', 'leader']);

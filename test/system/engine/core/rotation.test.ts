@@ -148,7 +148,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   it('replaces the authority in phases, through lost hosts, a pause and a kill, and refuses the old files at the end', async () => {
     const [old, before] = [await filesNow(), await pids()];
     const { failure } = await ended(under.client, await rotate({ hold: true }));
-    expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no point to pause at') });
+    expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no stage to pause at') });
     const few = await withTwoHostsUnwritable(async () =>
       ended(under.client, await rotate({ authority: true, hold: true })),
     );
@@ -157,7 +157,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect((await filesNow()).cert).toBe(old.cert);
     await underLoad(async () => {
       const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
-      expect(held.outcome).toContain('Give clients their new files now');
+      expect(held.outcome).toContain('Distribute the new files to clients now');
       expect(printed(held)).toContain('synod cluster rotate-certificates');
     });
     expect([await admitted(old), await admitted(await filesNow())]).toEqual([ALL, ALL]);
@@ -167,7 +167,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
 
     const moved = await filesNow();
     const lost = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
-    expect(lost.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new CA');
+    expect(lost.failure?.message).toContain('Only 1 of 3 nodes have certificates from the new CA');
     expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
     expect(await admitted(await filesNow())).toEqual(ALL);
 
@@ -211,12 +211,12 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     await succeeded(under.client, (await under.client.backups.take(backup)).operationId);
     for (const host of sshPorts.keys()) await addresses.cutPower(host);
     const alone = await succeeded(under.client, await rotate({}));
-    expect(alone.outcome).toMatch(/node-2 was left out.*not seen to have a quorum/s);
+    expect(alone.outcome).toMatch(/node-2 was skipped.*does not appear to have a quorum/s);
     expect(await admitted(files)).toEqual([true, false, false]);
     await powerOn('host-2');
     await succeeded(under.client, await rotate({}));
     expect(await until('a write', () => swapped(files, 'a', 'kept'))).toBe('kept');
-    expect((await view()).unfinished).toEqual([expect.stringContaining('left out node-3.')]);
+    expect((await view()).unfinished).toEqual([expect.stringContaining('skipped node-3.')]);
     await powerOn('host-3');
     await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
     expect([await filesNow(), await admitted(files), (await view()).unfinished]).toEqual([files, ALL, []]);

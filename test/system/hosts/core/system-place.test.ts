@@ -95,16 +95,18 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     const refusals = async () =>
       (await under.client.clusters.plan({ ...request(), hostIds: [plain], dataFolders: {} })).refusals;
     // sudo tells who is not in sudoers only once it has the right password.
-    expect(await refusals()).toEqual([expect.stringMatching(/sudo asks for the password of plain/)]);
+    expect(await refusals()).toEqual([expect.stringMatching(/sudo requires the password of plain/)]);
     await under.client.hosts.provideSecret({ hostId: plain, secret: PASSWORD, purpose: 'sudo' });
-    expect(await refusals()).toEqual([expect.stringMatching(/^plain may not become root on plain: .*home place/)]);
+    expect(await refusals()).toEqual([
+      expect.stringMatching(/^plain is not allowed to become root on plain: .*home installation mode/),
+    ]);
     await under.client.hosts.remove({ hostId: plain });
   });
 
   it('asks for the password that sudo asks for, and refuses a wrong one', async () => {
     const deploy = hostIds[1] ?? '';
     const refusals = async () => (await under.client.clusters.plan(request())).refusals;
-    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo asks for the password of deploy/)]);
+    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo requires the password of deploy/)]);
     await under.client.hosts.provideSecret({ hostId: deploy, secret: 'wrong', purpose: 'sudo' });
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo rejected the password/)]);
     const asked = await withAnswers(under.client, ['wrong, too', PASSWORD], async () =>
