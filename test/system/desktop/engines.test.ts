@@ -71,7 +71,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
 
     running = await startFromCheckout(desk, checkout);
     const asked = await answerDialogs(running.app, ['Try again']);
-    await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/does not answer/)]);
+    await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/does not respond/)]);
     serve.kill('SIGCONT');
     await running.page.getByTestId('try-it').waitFor(PATIENCE);
     serve.kill();

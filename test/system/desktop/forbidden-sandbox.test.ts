@@ -38,7 +38,7 @@ describe.skipIf(obstacle !== '')('without user namespaces', () => {
     started.stderr.on('data', (text: Buffer) => (said += text.toString()));
     expect(await browser.page()).toContain('id="root"');
     expect(said).toMatch(
-      /does not allow user namespaces[^]*sudo chmod 4755 '.*chrome-sandbox'[^]*opens in a browser window instead/,
+      /does not allow unprivileged user namespaces[^]*sudo chmod 4755 '.*chrome-sandbox'[^]*opens in a browser window instead/,
     );
     browser.close();
     await once(started, 'exit');

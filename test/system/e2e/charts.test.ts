@@ -68,7 +68,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   });
 
   it('open large, and show one node alone after a click in the legend', async () => {
-    await page.getByRole('button', { name: 'Open Host CPU large' }).click();
+    await page.getByRole('button', { name: 'Enlarge Host CPU' }).click();
     const dialog = page.getByRole('dialog');
     const curves = () => dialog.locator('path.recharts-curve').count();
     for (const count of [1, 3]) {

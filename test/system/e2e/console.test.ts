@@ -152,7 +152,7 @@ describe.skipIf(!runs)('the console', () => {
     await cluster.runPreviewed();
     await shown(at('outage'), new RegExp(`Writes have stopped[^]*${first} and ${second} on .* are stopped`));
     expect(await tabsTop(), 'trouble does not move the page').toBe(whileWell);
-    await expect.poll(() => cluster.condition(running), PATIENCE).toBe('waits for a quorum');
+    await expect.poll(() => cluster.condition(running), PATIENCE).toBe('waiting for a quorum');
     await shown(at('operation-tray'), /^$/);
     await at('finished-operations').click();
     await shown(at('operation-tray'), new RegExp(`Stop ${second} in demo`));
@@ -167,7 +167,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('shows how much of the quota is used, and an alarm until a click or a command disarms it', async () => {
     await tab('Overview').click();
-    await shown(console.page.getByLabel('Figures', { exact: true }), /Quota used\s+\d+ %\s+of about [\d.]+ [MG]iB/);
+    await shown(console.page.getByLabel('Metrics', { exact: true }), /Quota used\s+\d+ %\s+of about [\d.]+ [MG]iB/);
     const [client] = clientsOf(reach) as [EtcdClient];
     onTestFinished(() => client.close());
     const arm = () =>
@@ -266,7 +266,7 @@ describe.skipIf(!runs)('the console', () => {
     const terminal = at('terminal');
     await expect.poll(() => terminal.getAttribute('data-state'), PATIENCE).toBe('open');
     await page.keyboard.type('echo $((6 * 7)) is the answer; exit 3\n');
-    await shown(terminal, /42 is the answer[^]*The shell has ended with exit code 3/);
+    await shown(terminal, /42 is the answer[^]*The shell exited with code 3/);
     await terminal.getByRole('button', { name: 'Close' }).click();
     await expect.poll(() => at('terminal-dock').count()).toBe(0);
   }, 60_000);
@@ -280,7 +280,7 @@ describe.skipIf(!runs)('the console', () => {
       const frozenAtMs = performance.now();
       await shown(at('health-headline'), /^Unknown/);
       expectQuick('from a frozen engine to "Unknown"', performance.now() - frozenAtMs, { limitMs: 5000 });
-      expect(await at('connection-lost').innerText()).toMatch(/The engine does not answer/);
+      expect(await at('connection-lost').innerText()).toMatch(/The engine does not respond/);
       const conditions = () => Promise.all(nodeNames.map((name) => cluster.condition(name)));
       const unknownAtMs = performance.now();
       await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));

@@ -40,7 +40,7 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
     await write('name: mine\nsteps:\n  - wait: 1 s\n  - wait: soon');
     await expect
       .poll(() => page.getByTestId('drill-problem').innerText(), PATIENCE)
-      .toMatch(/line 4: "wait" is a time/);
+      .toMatch(/line 4: "wait" must be a duration/);
     await expect.poll(marked).toBe('- wait: soon');
     expect(await page.getByTestId('drill-run').isDisabled()).toBe(true);
 

@@ -66,7 +66,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       await press('Done');
       expect(await names()).toEqual(['db-1']);
       await here.shown(here.at('host-row-db-1'), /reachable.*memory/s);
-      expect(await here.at('host-row-db-1').innerText()).not.toMatch(/No answer/);
+      expect(await here.at('host-row-db-1').innerText()).not.toMatch(/No response/);
     });
 
     it('does not open a dialog again that was left with its screen', async () => {
@@ -126,7 +126,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       await press('Read');
       await here.shown(
         here.dialog,
-        /in the fleet as db-1.*web3.invalid is left out: .*line 6: ansible_user is a Jinja/s,
+        /in the fleet as db-1.*web3.invalid is skipped: .*line 6: ansible_user is a Jinja/s,
       );
       expect(await here.axeFinds()).toEqual([]);
       await page.getByLabel('Group').selectOption('db');

@@ -154,7 +154,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await link('Explain the shown period').waitFor();
     expect(await screen.at('incident-title').innerText()).toBe(title);
     expect(await effect.innerText()).toContain(began);
-    expect(await page.getByRole('figure', { name: /^(Lag|Errors|Memory)/ }).count()).toBe(0);
+    expect(await page.getByRole('figure', { name: /^(Lag|Errors|Memory|Node memory)/ }).count()).toBe(0);
     // The chart that proves the cause needs no click.
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
     const named = async () => {
@@ -199,7 +199,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const period = `from=${new Date(toUnixMs - 60_000).toISOString()}&to=${new Date(toUnixMs).toISOString()}`;
     await page.goto(`${address.split('?')[0]}?${period}`);
     await page.reload();
-    await screen!.button('Changes of keys').click();
+    await screen!.button('Key changes').click();
     await screen!.button('Clear the filters').waitFor(PATIENCE);
     expect(decodeURIComponent(page.url())).toContain(`view=changes&${period}`);
     await page.goto(address);
@@ -208,7 +208,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   it('becomes a drill by a button, with an answer for five nodes', async () => {
     const { page } = screen!;
     const address = page.url();
-    await screen!.button('Make a drill').click();
+    await screen!.button('Create a drill').click();
     // A busy machine adds causes, so the figures are judged in the simulator's own tests.
     await screen!.at('what-if').getByRole('rowheader', { name: '5 nodes' }).waitFor(PATIENCE);
     await screen!.button('Open in Drills').click();
@@ -219,7 +219,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   it('is saved by a button, and opens when it is dropped on the window', async () => {
     const { page } = screen!;
     await screen!.button('Export a bundle').click();
-    await page.getByLabel('Include names of keys').check();
+    await page.getByLabel('Include key names').check();
     const download = page.waitForEvent('download', PATIENCE);
     await screen!.button('Save the bundle').click();
     await (await download).saveAs(saved);
@@ -261,7 +261,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const file = join(stateDir, 'public.incident');
     await synod('incident', 'export', '--from', '1h', '--out', file, '--replace-addresses');
     const { attachments } = await readBundle(new Blob([readFileSync(file)]));
-    const ofNode = ['Configuration', 'Data folder', 'Recording'].map((part) => `${part} of node-3`);
+    const ofNode = ['Configuration', 'Data directory', 'Recording'].map((part) => `${part} of node-3`);
     expect(attachments.map(({ name }) => name)).toEqual(expect.arrayContaining(['Versions', 'Plan', ...ofNode]));
     const digest = createHash('sha256').update(VALUE).digest('hex').slice(0, 16);
     const { address } = cluster.nodes[0]!;

@@ -58,7 +58,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await here.dialog.getByLabel('Address').fill(address);
     await here.dialog.getByLabel('Port', { exact: true }).fill(String(port));
     await here.at('host-change-show').click();
-    await here.shown(here.dialog, /need the new address\.[^]*restart its nodes one after the other/);
+    await here.shown(here.dialog, /need the new address\.[^]*restart the cluster's nodes one at a time/);
     await here.at('host-change-run').click();
     await here.succeeds(here.dialog, 150_000);
     await here.closeDialog();
@@ -80,7 +80,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await expect
       .poll(() => here.dialog.getByTestId('operation-state').innerText(), PATIENCE)
       .toMatch(/succeeded|failed/);
-    expect(await here.dialog.innerText()).toMatch(/node-3 is out of demo, and host-3 is not cleaned/);
+    expect(await here.dialog.innerText()).toMatch(/node-3 was removed from demo, but host-3 was not cleaned up/);
     await here.page.keyboard.press('Escape');
 
     await here.shown(here.at('host-removal'), /host-3 still has its files and data/);
@@ -106,7 +106,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await here.page.getByLabel('Type demo to confirm').fill('demo');
     await here.at('work-run').click();
     await here.succeeds(here.dialog, 150_000);
-    await here.shown(here.dialog, /demo serves again on node-1 and node-2/);
+    await here.shown(here.dialog, /demo is serving again on node-1 and node-2/);
   });
 });
 

@@ -72,8 +72,8 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
 
     await page.getByLabel('Password or passphrase').fill('wrong');
     await page.getByRole('button', { name: 'Log in' }).click();
-    const waiting = page.getByRole('complementary', { name: 'Waiting questions' });
-    await here.shown(waiting, /1 host waits for an answer: db-4/);
+    const waiting = page.getByRole('complementary', { name: 'Pending prompts' });
+    await here.shown(waiting, /1 host is waiting for an answer: db-4/);
     await waiting.getByRole('button', { name: 'Answer…' }).click();
     await here.shown(dialog, /The last answer was not accepted/);
     await prompt.getByLabel('Passphrase').fill(passphrase);
@@ -84,18 +84,18 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await here.at('host-change').click();
     await page.getByLabel('SSH client').selectOption('openssh');
     await page.getByLabel('Jump hosts').fill('-oProxyCommand=x');
-    await here.shown(here.dialog, /give jump hosts as/);
+    await here.shown(here.dialog, /specify jump hosts as/);
     await page.getByLabel('Jump hosts').fill('none');
     expect(await here.axeFinds()).toEqual([]);
     await here.at('host-change-show').click();
-    await here.shown(here.dialog, /check by its host key that it is the same machine/);
+    await here.shown(here.dialog, /use the host key to verify that it is the same machine/);
     await here.at('host-change-run').click();
     await expect
       .poll(async () => (await console.client.fleet.get()).hosts.find(({ name }) => name === 'db-4'), {
         timeout: 30_000,
       })
       .toMatchObject({ transport: 'openssh', via: 'none', reachability: { state: 'reachable' } });
-    await here.shown(here.dialog, /db-4 is now reached this way/);
+    await here.shown(here.dialog, /Synod now connects to db-4 with these settings/);
     await here.closeDialog();
 
     await here.at('host-remove').click();
@@ -128,9 +128,9 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     const node = (await clusterNow())?.nodes.find(({ name }) => name === 'orders-2' || name === 'node-2');
     await here.at('members-move').click();
     await here.page.getByLabel('Node to move').selectOption(node?.nodeId ?? '');
-    await here.page.getByLabel('New data folder').fill(folder);
+    await here.page.getByLabel('New data directory').fill(folder);
     await here.at('members-show').click();
-    await here.shown(here.at('members-preview'), /copy its data and compare the copy by SHA-256/);
+    await here.shown(here.at('members-preview'), /copy its data and verify the copy with SHA-256/);
     await here.at('members-run').click();
     await here.succeeds(here.dialog);
     await here.closeDialog();

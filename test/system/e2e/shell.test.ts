@@ -72,7 +72,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
 
   it('opens menus by mouse and keys, the first time as every other, and gives the focus back', async () => {
     await page.goto(`${engine.url.split('#')[0]}${cluster}`);
-    const trigger = page.getByRole('button', { name: 'More on orders-eu' });
+    const trigger = page.getByRole('button', { name: 'More actions for orders-eu' });
     const first = page.getByRole('menuitem').first();
     const highlightOfFirst = () => expect.poll(() => first.getAttribute('data-highlighted'), PATIENCE);
     await trigger.waitFor(PATIENCE);
@@ -343,7 +343,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     expect(await page.title()).toMatch(/^\([1-9]\) Settings/);
     await tabTo(bell);
     await press('Enter');
-    await shown(list, /orders-eu has no quorum\s+Fewer than 3 of 5 nodes work together/);
+    await shown(list, /orders-eu has no quorum\s+Fewer than 3 of 5 nodes are working together/);
     const began = /\d\d:\d\d:\d\d/.exec(await list.innerText())?.[0];
     await closePopup();
     await page.reload();
@@ -359,7 +359,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
       palette: () => press('Control+k'),
       keys: () => press('?'),
       incidents: () => page.getByTestId('incident-bell').click(),
-      menu: () => page.getByRole('button', { name: 'More on orders-eu' }).click(),
+      menu: () => page.getByRole('button', { name: 'More actions for orders-eu' }).click(),
     };
     await press('1');
     for (const [name, open] of Object.entries(openings)) {

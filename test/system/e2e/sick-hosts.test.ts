@@ -39,7 +39,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
   it('stand first in the fleet, each with its reason, and sort by a column', async () => {
     await shown('host-row-host-2', /SMART says that it is failing.*and 4 more/s);
     await expect.poll(rows, PATIENCE).toEqual(['host-2', 'host-5', 'host-3', 'host-4', 'host-6', 'host-1']);
-    await shown('host-row-host-5', /Last answer .* ago\. The figures are from then\. .*did not answer/);
+    await shown('host-row-host-5', /Last response .* ago\. The metrics are from that time\. .*did not respond/);
     await opened.page.getByRole('button', { name: 'clock' }).click();
     await expect.poll(async () => (await rows())[0], PATIENCE).toBe('host-6');
     expect(await axeFinds(opened.page)).toEqual([]);
@@ -53,7 +53,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await shown('storage-chain', /md0\s+being rebuilt, 37 % done.*sdb\s+missing.*VBG2J77A/s);
     await shown('network-cards', /eno2\s+bond0\s+up\s+1 Gbit/);
     await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells are wearing out/s);
-    await shown('node-watches', /SMART of one drive\. Nobody is told.*it is failing/s);
+    await shown('node-watches', /SMART data of one drive\. No alerts are sent.*it is failing/s);
     expect(await axeFinds(opened.page)).toEqual([]);
     await opened.page.getByRole('button', { name: 'Accept these changes…' }).click();
     await at('accept-drives').click();
@@ -72,14 +72,14 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await openHost('host-4');
     await shown('host-why', /41 errors were corrected/);
     await openHost('host-6');
-    await shown('host-why', /Clock: It is 2400 ± 2 ms/);
+    await shown('host-why', /Clock: It differs by 2400 ± 2 ms/);
   });
 
   it('that have vanished: unknown, since when, and why', async () => {
     await openHost('host-5');
     await shown('host-answer', /Unknown/);
-    await shown('host-why', /been unreachable for .*did not answer within 5 s.*Last answer at/);
-    await shown('findings', /does not answer, so it cannot be checked/);
+    await shown('host-why', /been unreachable for .*did not respond within 5 s.*Last response at/);
+    await shown('findings', /does not respond, so it cannot be checked/);
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 

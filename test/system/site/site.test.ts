@@ -36,7 +36,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     await follow('Import the hosts');
     await follow('Import the intermediate CA');
     const [applied, status] = await follow('Create the cluster');
-    expect(applied).toContain('orders is as the file describes it.');
+    expect(applied).toContain('orders matches the file.');
     expect(status).toMatch(/survival: .*rack/);
     const { nodes } = await view();
     expect(nodes.map(({ labels }) => labels?.['rack'])).toEqual(['r1', 'r1', 'r2', 'r2', 'r3']);
@@ -80,7 +80,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     try {
       await moreWrites();
       const [printed] = await follow('Cut off a rack');
-      expect(printed).toContain('The clients went through SSH to node-1');
+      expect(printed).toContain('The clients connected through SSH to node-1');
       await moreWrites();
     } finally {
       stop.abort();

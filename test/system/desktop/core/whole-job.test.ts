@@ -124,12 +124,12 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
       new RegExp(`Holder\\s+operator at \\S+\\s+lease ${holder}[^]*Next\\s+operator at \\S+\\s+lease`),
     );
     await page.getByRole('button', { name: `Revoke lease ${holder}` }).click();
-    await shown(dialog(), /The lock migrate goes to lease/);
+    await shown(dialog(), /The lock migrate passes to lease/);
     const preview = await dialog().innerText();
     expect(await here.at('key-change').isDisabled()).toBe(true);
     await dialog().getByLabel('to confirm').fill(holder.slice(-4));
     await confirm();
-    expect(preview).toContain(`goes to lease ${leaseIn(await next)}`);
+    expect(preview).toContain(`passes to lease ${leaseIn(await next)}`);
     expect(await etcdctl('lease', 'timetolive', holder)).toMatch(/expired/);
     expect(JSON.parse(await synod('locks --json'))).toMatchObject({
       locks: [{ holder: { lease: leaseIn(await next) }, waiting: 0 }],
@@ -159,7 +159,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     await here.at('user-add').click();
     await dialog().getByLabel('Name').fill('ann');
     await dialog().getByLabel('Password', { exact: true }).fill(PASSWORD);
-    await dialog().getByLabel('The same again').fill(PASSWORD);
+    await dialog().getByLabel('Repeat the password').fill(PASSWORD);
     await dialog().getByLabel('app', { exact: true }).check();
     await confirm();
     await here.at('auth-switch').click();

@@ -114,7 +114,10 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       return this.txn(request);
     });
     await change.click();
-    await here.shown(here.dialog.locator('footer'), /This continues if you close the dialog.\s+Close\s+Working/);
+    await here.shown(
+      here.dialog.locator('footer'),
+      /The operation continues if you close the dialog.\s+Close\s+Working/,
+    );
     held.resolve();
     await here.shown(detail, /Version 5\s[^]*theirs/);
 
@@ -137,19 +140,19 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.shown(newest, /\d\d:\d\d:\d\d\s+deleted\s+config\/limits\s+\S+ in a console at/);
     expect(await here.axeFinds()).toEqual([]);
     await newest.getByRole('button').click();
-    await here.shown(here.dialog, /1 to bring back[^]*\+ theirs/);
+    await here.shown(here.dialog, /1 to restore[^]*\+ theirs/);
     await here.dialog.getByLabel(/^Reason/).fill('by mistake');
     await here.at('undo-run').click();
-    await here.shown(here.at('undo-standing'), /complete: 1 key brought back/);
+    await here.shown(here.at('undo-standing'), /complete: 1 key recreated/);
     await here.shown(here.at('changes'), /put\s+config\/limits[^]*by mistake/);
-    await here.button('Take this undo back…').click();
+    await here.button('Revert this undo…').click();
     await here.button('Delete 1 key').click();
     await here.shown(here.at('undo-standing'), /complete: 1 key deleted/);
     await here.button('Done').click();
 
     await here.button('Undo to a time…').click();
     await here.dialog.getByRole('textbox', { name: 'Since' }).fill('2h ago');
-    await here.shown(here.dialog, /The first time that orders has recorded is/);
+    await here.shown(here.dialog, /The earliest timestamp that orders has recorded is/);
     const [, earliest = ''] = /has recorded is (.*?),/.exec(await here.dialog.innerText()) ?? [];
     await here.dialog.getByRole('textbox', { name: 'Since' }).fill(earliest);
     await here.shown(here.dialog, /1 to delete[^]*motd[^]*Type orders to confirm/);
@@ -194,7 +197,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     const written = readFileSync(path, 'utf8');
     writeFileSync(path, written.replace(/"heartbeatMs": \d+/, '"heartbeatMs": 55'));
     await here.at('work-run').click();
-    await here.shown(here.dialog, /is no longer what would be done: db-1: .*config\.json was .*Nothing was changed/s);
+    await here.shown(here.dialog, /is out of date: db-1: .*config\.json was .*Nothing was changed/s);
     await here.button('Plan the remaining steps').click();
     await here.shown(here.dialog, /-\s+"heartbeatMs": 55,?\s+\+\s+"heartbeatMs": 190/);
     await here.at('work-run').click();
@@ -202,7 +205,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
     await here.at('not-applied').waitFor({ state: 'detached' });
     await here.at('maintain-restart').click();
-    await here.shown(here.dialog, /leader, hands over first/);
+    await here.shown(here.dialog, /leader, transfers leadership first/);
     await here.at('work-run').click();
     await here.dialog.getByRole('button', { name: 'Stop', exact: true }).click();
     await here.shown(here.dialog.getByTestId('operation-state'), /unknown/);
@@ -227,26 +230,26 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     }
     await here.page.getByRole('link', { name: 'Backups' }).click();
     await here.at('backup-restore-moment').click();
-    await here.dialog.getByLabel('Place').fill(store);
-    await here.button('List its periods').click();
+    await here.dialog.getByLabel('Location').fill(store);
+    await here.button('List periods').click();
     await here.shown(here.dialog.getByRole('list', { name: 'Periods' }), /revisions 1 to 2/);
-    await here.dialog.getByLabel('Time').fill('5s');
+    await here.dialog.getByLabel('Time', { exact: true }).fill('5s');
     await here.at('moment-replay').click();
-    await here.shown(here.dialog, /the log in the store ends before it/);
+    await here.shown(here.dialog, /the archived log ends before that point/);
     expect(await here.axeFinds()).toEqual([]);
     await here.button('Show revision 2').click();
-    await here.shown(here.at('restore-preview'), /The moment is revision 2 of orders.*1 added back/s);
+    await here.shown(here.at('restore-preview'), /The point in time is revision 2 of orders.*1 added back/s);
     await here.closeDialog();
   });
 
   it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
     await here.page.getByRole('link', { name: 'Backups and alerts' }).click();
-    await here.button('How often…').click();
+    await here.button('Schedule…').click();
     expect(await here.dialog.getByRole('textbox').inputValue()).toBe('6h');
     await here.closeDialog();
     await here.at('backup-take').click();
     await here.shown(here.dialog, /on the computer where Synod runs/);
-    await here.dialog.getByRole('button', { name: 'one folder up' }).waitFor();
+    await here.dialog.getByRole('button', { name: 'parent directory' }).waitFor();
     const file = `synod-e2e-${process.pid}.backup`;
     await walkTo(here, consoles.dist);
     await here.dialog.getByLabel('File').fill(file);
@@ -265,7 +268,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.succeeds(here.dialog);
     await here.closeDialog();
     await here.shown(here.at('set-aside'), /Generation 1, until/);
-    await here.page.getByRole('region', { name: 'Getting data back' }).getByTestId('runbook-link').click();
+    await here.page.getByRole('region', { name: 'Restore and recovery' }).getByTestId('runbook-link').click();
     await here.shown(here.at('runbook'), /synod cluster undo-restore orders/);
     expect(await here.axeFinds()).toEqual([]);
     await here.page.keyboard.press('Escape');
@@ -284,8 +287,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.page.getByLabel('Name').fill('orders2');
     await here.dialog.getByRole('checkbox').first().check();
     await here.at('more-of-cluster').click();
-    await here.page.getByLabel('Port between nodes').fill('17750');
-    await here.page.getByLabel('Port for clients').fill('17749');
+    await here.page.getByLabel('Peer port').fill('17750');
+    await here.page.getByLabel('Client port').fill('17749');
     await here.at('restore-next').click();
     await here.shown(here.at('plan-summary'), /changes on 1 host/);
     await here.at('restore-run').click();
@@ -341,7 +344,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       .first()
       .click();
     await there.tab('Settings');
-    await there.shown(there.at('shared-card'), /Another console changed orders since: "Restart orders"/);
+    await there.shown(there.at('shared-card'), /Another console changed orders in the meantime: "Restart orders"/);
     await there.at('take-over').click();
     await there.at('adopt-look').click();
     await there.shown(there.at('adoption'), /changed by another console since/);
@@ -349,7 +352,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await there.shown(there.at('adopted'), /now has record/);
     await there.closeDialog();
     // It knows the key of one host of three only: that nobody has done more since is not known.
-    await there.shown(there.at('shared-card'), /Too few hosts answered[\s\S]*Record \d+: "Restart orders"/);
+    await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*Record \d+: "Restart orders"/);
   });
 
   it('takes the clusters off their hosts after their names were typed, and shows the proof', async () => {
@@ -364,7 +367,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       await here.page.getByLabel(`Type ${name} to confirm`).fill(name);
       await here.at('preview-run').click();
       await here.succeeds(here.dialog);
-      if (name === 'orders') await here.shown(here.dialog, /db-1 equals what it was at .* compared\)/);
+      if (name === 'orders') await here.shown(here.dialog, /db-1 matches its state at .* compared\)/);
       await here.closeDialog();
       await expect.poll(() => link.count()).toBe(0);
     }
@@ -374,7 +377,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
 
 /** Opens the folder in the dialog, from the home folder up and then down by its names. */
 async function walkTo({ dialog }: ConsoleInBrowser, folder: string): Promise<void> {
-  const up = dialog.getByRole('button', { name: 'one folder up' });
+  const up = dialog.getByRole('button', { name: 'parent directory' });
   await dialog.getByRole('list', { name: /^In / }).waitFor();
   while ((await up.count()) > 0) {
     const before = await dialog.getByRole('list', { name: /^In / }).getAttribute('aria-label');

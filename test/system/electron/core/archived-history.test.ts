@@ -154,7 +154,7 @@ it('needs the right secret key for each call, also after the archive was decrypt
   expect((await store.preview({ archive: { identity } })).plan.total).toBe(5);
   await expect(store.kv.changes(deletions)).rejects.toMatchObject(failure('identityNeeded', /is encrypted/));
   await expect(store.preview({ archive: { identity: wrong } })).rejects.toMatchObject(
-    failure('identityNeeded', /does not open/),
+    failure('identityNeeded', /does not decrypt/),
   );
   store.put('shop/new');
   store.del('shop/new');

@@ -79,6 +79,8 @@ describe('facts of a host', () => {
   });
 
   it('refuses what is not its own output', () => {
-    expect(() => parseFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(/did not describe itself/);
+    expect(() => parseFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(
+      /returned unexpected system information/,
+    );
   });
 });
