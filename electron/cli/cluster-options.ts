@@ -73,7 +73,7 @@ export const newClusterOptions = {
   '--hosts <hosts>': commaList('hosts that will run the nodes of a new cluster'),
   '--place <home|system>':
     "installation mode: in the SSH user's home directory, or as root in system directories (default: home)",
-  '--data-dir <[host=]folder>': repeated('data directory for all hosts; prefix it with HOST= to set it for one host'),
+  '--data-dir <[host=]dir>': repeated('data directory for all hosts; prefix it with HOST= to set it for one host'),
   '--peer-port <port>': portNumber('port for traffic between nodes'),
   '--client-port <port>': portNumber('port for client connections'),
   '--ca <name>': 'intermediate CA that signs the client-facing certificates; see "synod ca"',
@@ -162,7 +162,7 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
       );
     else if (folder !== dataFolder)
       differences.push(
-        `${node.name} stores its data in ${dataFolder ?? 'the standard directory'}. To move it: ${run('move-node', node.name, ...dataDir)}`,
+        `${node.name} stores its data in ${dataFolder ?? 'the default directory'}. To move it: ${run('move-node', node.name, ...dataDir)}`,
       );
   }
   if (wanted.place !== place)

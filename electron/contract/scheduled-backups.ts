@@ -183,7 +183,7 @@ const WHY_UNVERIFIED = {
 
 const timeSince = (unixMs: number, nowUnixMs: number) => formatDuration(Math.max(1000, roughly(nowUnixMs - unixMs)));
 
-/** Follows "a loss of all hosts would cost". */
+/** Follows "data at risk if all hosts are lost:". */
 export function describeLoss(loss: Loss, nowUnixMs: number): string {
   if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything')

@@ -86,7 +86,7 @@ export class KnownDisks {
       return (
         `member ${member} comes with an older copy of its disk: its log ends with record ${syncedUpTo} and had record ` +
         `${known.syncedUpTo}. Unless it was set back, its drive has lost writes that it had confirmed. ` +
-        'What it promised since is lost and it must not vote. Put its newest data folder back if there is one; ' +
+        'What it promised since is lost and it must not vote. Put its newest data directory back if there is one; ' +
         'else remove it from the cluster and add it again as a new member.'
       );
     known.syncedUpTo = syncedUpTo;

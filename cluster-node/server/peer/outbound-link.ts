@@ -232,7 +232,7 @@ export class OutboundLink {
 
   async #onStalledHandshake(address: { readonly host: string; readonly port: number }): Promise<void> {
     if (performance.now() >= this.#flawDueAtMs && (await smallPacketsPass(address)) && !this.#isUp)
-      this.#tellFlaw('largePackets', 'the TLS handshake gets no answer, although small packets pass');
+      this.#tellFlaw('largePackets', 'the TLS handshake gets no response, although small packets pass');
   }
 
   /** One lookup may time out only because this process stood still. */

@@ -109,7 +109,7 @@ function addsUp(trouble: Trouble): boolean {
 
 function reworded<T extends Trouble>(trouble: T, howOften: string): T {
   const past = {
-    title: `${trouble.past.title} repeatedly`,
+    title: `${trouble.past.title} on several occasions`,
     text: `${trouble.past.text} That happened ${howOften}.`,
   };
   return { ...trouble, ...past, past };

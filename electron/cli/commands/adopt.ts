@@ -140,7 +140,7 @@ async function newPassphrase(isFromStdin: boolean): Promise<string> {
   const parsed = passphraseSchema.safeParse(passphrase);
   if (!parsed.success) throw new UsageError(parsed.error.issues[0]?.message ?? 'this passphrase is not valid');
   if (!isFromStdin && (await asked('Repeat the passphrase: ')) !== passphrase)
-    throw new UsageError('the passphrases differ');
+    throw new UsageError('the passphrases do not match');
   return passphrase;
 }
 

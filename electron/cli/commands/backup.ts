@@ -43,13 +43,14 @@ export const generationOption = {
 const toOption = { '--to <file>': required('backup file to create, readable only by you') };
 const listOptions = {
   '--cluster <name>': 'list only the backups of this cluster (same as the cluster argument)',
-  '--from <place>': 'list the backups at an S3 URL, in HOST:/DIRECTORY or in a local directory; no cluster is required',
+  '--from <location>':
+    'list the backups at an S3 URL, in HOST:/DIRECTORY or in a local directory; no cluster is required',
   ...s3Options,
 };
 const configureOptions = {
   '--keep <ages>': `number of hourly, daily and weekly backups to keep, such as 24h,7d,4w (default: ${showKeep()})`,
   '--encrypt-to <key>': repeated('encrypt backups with this age public key, or "off" to disable encryption'),
-  '--to <store>':
+  '--to <destination>':
     'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a directory shared by all hosts, or "off"',
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },

@@ -36,7 +36,7 @@ export const clientsCommand = command('clients', {
     '--node <node>': 'count only requests to this node',
     '--from <time>': 'start of the period, as a relative time (15m) or an absolute time (default: one minute ago)',
     '--to <time>': 'end of the period (default: now)',
-    '--by <figure>': { about: 'metric to sort by', choices: rankingNames, default: 'calls' },
+    '--by <metric>': { about: 'metric to sort by', choices: rankingNames, default: 'calls' },
     '--count <n>': { about: 'maximum number of rows in each table', parse: wholeNumber(1, LISTED_ROWS), default: 10 },
   },
   prepare({ from, to }) {

@@ -15,7 +15,7 @@ import { milliseconds, portNumber, yesOption } from '../options.ts';
 import { grid } from '../table.ts';
 
 const options = {
-  '--data-dir <folder>': "data directory to check (default: the SSH user's home directory)",
+  '--data-dir <dir>': "data directory to check (default: the SSH user's home directory)",
   '--peer-port <port>': portNumber('peer port to check (default: 2380)'),
   '--client-port <port>': portNumber('client port to check (default: 2379)'),
   '--heartbeat <ms>': {

@@ -26,7 +26,7 @@ const changeOptions = {
   ...whyOption,
 };
 const newNodeOptions = {
-  '--data-dir <folder>':
+  '--data-dir <dir>':
     "data directory for the node (default: the standard location for the cluster's installation mode)",
   '--peer-port <port>': portNumber('peer port of the new node (default: same as the other nodes)'),
   '--client-port <port>': portNumber('client port of the new node (default: same as the other nodes)'),
@@ -72,7 +72,7 @@ export const memberCommands = [
   command('cluster move-node <cluster> <node>', {
     about: "move a node's data to another directory; the node is stopped during the move",
     args: { node },
-    options: { '--data-dir <folder>': newNodeOptions['--data-dir <folder>'], ...changeOptions },
+    options: { '--data-dir <dir>': newNodeOptions['--data-dir <dir>'], ...changeOptions },
     notes,
     run: (given, client) =>
       changeMembers(given, client, (at) => ({ kind: 'move', ...oldNode(at, given.node), dataFolder: folderOf(given) })),

@@ -77,5 +77,5 @@ function valuesOf({ argChoices, flags }: Option): OptionWord['takes'] {
   if (argChoices) return argChoices;
   const kinds = kindsOf[/<(\w+)>/.exec(flags)?.[1] ?? ''];
   if (kinds !== undefined) return { kinds };
-  return /<(file|folder|dir|\[host=\]folder)>/.test(flags) ? 'file' : 'text';
+  return /<(file|dir|\[host=\]dir)>/.test(flags) ? 'file' : 'text';
 }

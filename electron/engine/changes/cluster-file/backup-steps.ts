@@ -32,7 +32,7 @@ export async function backupSteps(parts: FileReader, given: Given): Promise<Step
     .then(() => withBackups(before, change))
     .catch((error: unknown) => {
       const { kind, message } = failureOf(error);
-      return read.refuse(['backups'], kind === 's3LoginNeeded' ? `${message} Give "s3-secret-file".` : message);
+      return read.refuse(['backups'], kind === 's3LoginNeeded' ? `${message} Specify "s3-secret-file".` : message);
     });
   const stateOf = ({ duties, secrets }: WantedDuties) =>
     canonicalJson({ keep: DEFAULT_KEEP, ...duties.backups, secrets });

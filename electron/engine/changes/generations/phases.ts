@@ -38,7 +38,8 @@ import { hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { fenceData, runOnNode } from './fence.ts';
 import { generationIdOfOrder, orderOf } from './order.ts';
 
-const BEGIN = { ...WHOLE, step: 'Start the generation' };
+/** Operators' scripts wait for this step by its name. */
+const BEGIN = { ...WHOLE, step: 'Begin the generation' };
 
 export interface NextGeneration extends Pick<Beginning, 'seed' | 'revision'> {
   /** The nodes that begin it. The other members become former members. Missing: all members. */

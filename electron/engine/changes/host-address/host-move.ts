@@ -50,7 +50,7 @@ export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
   if (clientAddressOf(is) !== clientAddressOf(was)) return `Serve the clients of ${name} at ${clientAddressOf(is)}`;
   if (!isDeepStrictEqual(listenAddressesOf(is), listenAddressesOf(was)))
     return `Change where the nodes of ${name} listen`;
-  return wanted.name === name ? `Reach ${name} another way` : `Rename ${before.name} to ${wanted.name}`;
+  return wanted.name === name ? `Change the connection to ${name}` : `Rename ${before.name} to ${wanted.name}`;
 }
 
 /** What an apply does for a move. `member`: the cluster's node on the host. */

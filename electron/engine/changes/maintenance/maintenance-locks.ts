@@ -143,7 +143,7 @@ export class MaintenanceLocks {
         reason: `${old.name} of ${cluster.name} runs a release that does not support maintenance.`,
       };
     const running = conflictOf(operations, { cluster });
-    if (running) return { kind: 'held', reason: `${cluster.name} is being worked on: ${running.title}.` };
+    if (running) return { kind: 'held', reason: `${cluster.name} is busy with another operation: ${running.title}.` };
     return refuseWhileHeld(cluster).then(
       () => null,
       (error: unknown) => ({ kind: 'held', reason: failureOf(error).message }),

@@ -71,7 +71,7 @@ export class SshRebootHost implements RebootHost {
       if (status.members.find((one) => one.nodeId === nodeId)?.service?.state === 'stopped')
         throw new FailureError({
           kind: 'nodeNotRunning',
-          message: `${node} of ${cluster} is stopped, so Synod could not verify that it works after a reboot of ${this.name}.`,
+          message: `${node} of ${cluster} is stopped, so Synod would be unable to verify that it works after a reboot of ${this.name}.`,
           nextStep: 'Start the node first.',
           remedies: [{ kind: 'startNode', cluster, node }],
         });

@@ -9,6 +9,10 @@ import { otherCluster } from './consent.ts';
 
 type AnyStep = Step<AnyWork>;
 
+/**
+ * Stored, and read back by later releases. Do not reword the steps of a `skipsDone` change, an `ifStored` step, or the
+ * title of a change that has either: an interrupted run would no longer be recognised.
+ */
 const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unknown; saysOnHosts?: unknown }) =>
   JSON.stringify([title, saysOnHosts]);
 

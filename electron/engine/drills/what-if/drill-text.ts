@@ -35,7 +35,7 @@ export function drillText(
   const patienceMs = 1000 * Math.ceil((lastsMs + SPARE_MS + SPARE_ELECTIONS * electionTimeoutMs) / 1000);
   const titles = new Set(faults.map(({ found }) => found.cause.title));
   return [
-    ...[sentence, ...notImitated.map(({ text, why }) => `Not imitated: ${text}. ${why}`), ...notes].flatMap((text) =>
+    ...[sentence, ...notImitated.map(({ text, why }) => `Not simulated: ${text}. ${why}`), ...notes].flatMap((text) =>
       comment(text),
     ),
     `name: ${name}`,

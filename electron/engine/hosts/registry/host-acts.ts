@@ -78,7 +78,7 @@ export async function removeHost(
   const { audit, hosts, forgetNodesOn } = parts;
   const host = hosts.get(hostId);
   if (isGone) refuseWhileWorkedOn(parts, host);
-  const title = isGone ? `Forget host ${host.name}, which is permanently gone` : `Remove host ${host.name}`;
+  const title = isGone ? `Forget host ${host.name}, which is permanently lost` : `Remove host ${host.name}`;
   await audit.act({ kind: 'hostRemove', title, host: host.name }, async () => {
     if (isGone) await forgetNodesOn(hostId, confirmName);
     await hosts.remove(hostId);

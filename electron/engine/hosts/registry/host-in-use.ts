@@ -13,13 +13,13 @@ export function isGivenUp(store: FleetStore, member: StoredMember): boolean {
 
 /** Advice for a host that will never answer again. */
 export function wayToForget(host: string): Advice {
-  return advice(`If ${host} is permanently gone, remove it from the fleet.`, { kind: 'forgetHost', host });
+  return advice(`If ${host} is permanently lost, remove it from the fleet.`, { kind: 'forgetHost', host });
 }
 
 /** Advice for a running cluster if the host of one of its nodes will never answer again. */
 export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): Advice {
   return advice(
-    `If ${host} is permanently gone, first remove ${node} from the cluster, or replace it with a node on another host.`,
+    `If ${host} is permanently lost, first remove ${node} from the cluster, or replace it with a node on another host.`,
     { kind: 'removeNode', cluster, node },
     { kind: 'replaceNode', cluster, node },
   );

@@ -177,8 +177,8 @@ export function findPlan(parts: ClusterContext, name: string, hash: string | nul
   if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
     throw new FailureError({
       kind: 'noPlan',
-      message: `Several plans of ${name} have an ID that starts with ${hash}.`,
-      nextStep: 'Nothing was changed. Specify more characters of the ID.',
+      message: `Several plans of ${name} have a hash that starts with ${hash}.`,
+      nextStep: 'Nothing was changed. Specify more characters of the hash.',
     });
   return plans[0] ?? null;
 }

@@ -147,7 +147,7 @@ function cutByFault(status: ClusterStatus, { member, host }: NodeRestart): Failu
   return new FailureError({
     kind: 'cutByFault',
     host: host.name,
-    message: `An injected fault cuts ${member.name} off from the other nodes, so Synod could not verify that it works after a restart.`,
+    message: `An injected fault cuts ${member.name} off from the other nodes, so Synod would be unable to verify that it works after a restart.`,
     ...asNextStep(healFirst(status)),
   });
 }

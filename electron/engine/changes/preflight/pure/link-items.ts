@@ -88,7 +88,7 @@ function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nex
   const open = `Allow this traffic: check the firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
   switch (state) {
     case 'timeout':
-      return { found: 'no answer: packets are dropped', nextStep: open };
+      return { found: 'no response: packets are dropped', nextStep: open };
     case 'refused':
     case 'reset':
       return { found: 'rejected by a firewall, although this check is listening there', nextStep: open };

@@ -67,7 +67,7 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
   if (replacement === 'superseded') return [whenSuperseded(cluster)];
   const missing = members.filter(({ nodeId }) => keys.leftOut.includes(nodeId));
   const silent = missing.filter(({ fresh }) => !fresh);
-  const orElse = silent.length === 0 ? '' : ' If a host is permanently gone, remove or replace its node.';
+  const orElse = silent.length === 0 ? '' : ' If a host is permanently lost, remove or replace its node.';
   const unfinished: Advice[] = [];
   if (missing.length > 0 && replacement !== 'interrupted')
     unfinished.push(
