@@ -19,7 +19,7 @@ async function ask(steps: string, variants?: Variant[], { rest = '', model = def
 it('finds that only more nodes help against the loss of two', async () => {
   const { answers, stops } = await ask('failover: node-2; stop: "node-2, node-3", for: 2 s');
   expect(stops).toEqual({
-    'as it is': 'yes',
+    unchanged: 'yes',
     '5 nodes': 'no',
     'election timeout 150 ms': 'yes',
     'election timeout 1.2 s': 'yes',
@@ -58,7 +58,7 @@ it('says why a variant has no answer', async () => {
 it('does not take an aborted run for a harmless one', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
   expect(answers.flatMap((one) => Object.values(answerColumns).map((cellOf) => cellOf(one))).join()).toMatch(
-    /^as it is,unknown,at least/,
+    /^unchanged,unknown,at least/,
   );
 });
 
@@ -68,12 +68,12 @@ it('knows what the loss of large packets does only if the load sends some', asyn
       await ask('drop large packets: all, size: 1000 B, for: 2 s', [], {
         rest: `load: {rate: 10, value size: ${size}}`,
       })
-    ).stops['as it is'];
+    ).stops['unchanged'];
   expect([await stopsWith('2 KiB'), await stopsWith('100 B')]).toEqual(['yes', 'unknown']);
 });
 
 it('does not take the rare calls of a long drill for a stop', async () => {
-  expect((await ask('wait: 20 s', [], { rest: 'budget: 1 h' })).stops).toEqual({ 'as it is': 'no' });
+  expect((await ask('wait: 20 s', [], { rest: 'budget: 1 h' })).stops).toEqual({ unchanged: 'no' });
 });
 
 it('reads changes as people type them', () => {

@@ -117,7 +117,7 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which 
   await freeze(site, slots, [7, 9, 3]);
   expect(told(site)).toEqual([]);
   await freeze(site, slots, [7, 9, 5]);
-  const recurring = '+ orders had no quorum repeatedly';
+  const recurring = '+ orders had no quorum on several occasions';
   expect(told(site)).toEqual([recurring]);
   await freeze(site, slots, [20, 60]);
   expect(told(site)).toEqual([recurring, ...OF_LONE_NODE]);
@@ -152,7 +152,7 @@ test.each([
 test('a node that is down for just under a minute in every two is reported', async () => {
   const site = await calm();
   await freeze(site, [3], [55, 65, 6]);
-  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not respond repeatedly');
+  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
 });
 
 test('a full disk pages nobody, and travels under the name that earlier releases know', async () => {
@@ -171,7 +171,7 @@ test('a node whose cable flaps pages nobody', async () => {
     await site.run(9);
   }
   expect(told(site)).toEqual([]);
-  expect(told(site, 'warning')).toContain('+ node-1 of orders did not respond repeatedly');
+  expect(told(site, 'warning')).toContain('+ node-1 of orders did not respond on several occasions');
 });
 
 test('an outage that flickered does not count towards the next, which gets the advice of its cause', async () => {

@@ -5,7 +5,7 @@ import { serverOfFile, UNIT } from './server.ts';
 const server = serverOfFile('security=selinux enforcing=1');
 
 test.for([
-  ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256,rsa-sha2-512', 'accepts no key of the type ssh-ed25519'],
+  ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256,rsa-sha2-512', 'does not accept keys of type ssh-ed25519'],
   ['KexAlgorithms mlkem768x25519-sha256', '--transport openssh'],
 ])('sshd with "%s" is named', async ([line, named]) => {
   const configure = (text = '') =>

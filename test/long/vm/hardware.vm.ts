@@ -145,7 +145,7 @@ test('a cable is pulled from a bond, and comes back slower', async () => {
   await ended();
   await server.sh('ethtool -s eth1 speed 100 duplex full');
   await expect.poll(chain).toContain('eth1:bond0:100 ');
-  expect(await server.says('host health db')).toContain('It runs at 100 Mbit/s, and had 10 Gbit/s before.');
+  expect(await server.says('host health db')).toContain('It runs at 100 Mbit/s, down from 10 Gbit/s.');
   expect(await server.says('host health db --accept-drives')).not.toContain('It runs at');
 });
 

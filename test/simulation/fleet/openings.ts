@@ -48,7 +48,7 @@ const writeDuringAbandon: Opening = {
       world.slowDown(world.random.between(500, 3000));
       world.clients.wake();
     };
-    const from = 'abandonReseed: Look for new writes';
+    const from = 'abandonReseed: Check for new writes';
     await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 18) });
     world.clients.wake();
   },
@@ -150,7 +150,7 @@ const onlyMemoryIsLeft: Opening = {
     await sleep(NOTICED_MS);
     const left = world.nodes.running().find(({ node }) => node.self.nodeId === nodes[0]?.nodeId);
     if (left !== undefined) world.loseLog(left);
-    await play(recover(), killAmong(world, 'recover: Save what only a running node has', 4));
+    await play(recover(), killAmong(world, 'recover: Save the data that exists only in memory', 4));
   },
 };
 

@@ -95,5 +95,5 @@ it('names the settings that are given up', () => {
   const lastApplied = { ...example.cluster, settings: {} };
   const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };
   const { warnings } = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
-  expect(warnings).toEqual([expect.stringMatching(/Given up: .*777/)]);
+  expect(warnings).toEqual([expect.stringMatching(/Discarded: .*777/)]);
 });

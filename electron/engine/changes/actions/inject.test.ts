@@ -179,7 +179,7 @@ describe('faults', () => {
     expect((await healing).outcome).toMatch(/^Healed on 3 nodes/);
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'healed' });
     expect(nodes.map((node) => node.held.size)).toEqual([0, 0, 0]);
-    expect(told()).toEqual(['Partition holds', 'Partition is healed']);
+    expect(told()).toEqual(['Partition is active', 'Partition was healed']);
   });
 
   it('are not proven where nothing is sent, and healed only where they were held', async () => {

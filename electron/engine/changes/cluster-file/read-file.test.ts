@@ -75,7 +75,7 @@ it.each([
   ['name: a\nhosts:\n  - a\n  - name: a', 'line 4: "hosts": a is listed twice'],
   ['name: a\nhosts:\n  - a\n  - address: b', 'line 4: "name" is missing.'],
   ['name: a\nhosts:\n  - name: a\n    port: ssh', 'line 4: "port": specify a port from 1 to 65535.'],
-  ['name: a\nhosts:\n  - name: a\n    address: 10.0.0.010', 'line 4: "address": write 10.0.0.10 instead'],
+  ['name: a\nhosts:\n  - name: a\n    address: 10.0.0.010', 'line 4: "address": use 10.0.0.10 instead'],
   ['name: a\nhosts:\n  - name: a\n    user:', 'line 4: "user" has no value.'],
   ['name: a\nhosts:\n  - name: a\n    key: k\n    login: agent', 'line 5: "login": specify either "key" or "login".'],
   ['name: a\nhosts:\n  - name: a\n    labels: {rack: r 1}', 'line 4: "labels": rack contains a space or a comma.'],

@@ -221,7 +221,7 @@ it('leaves keys with a live lease to their holder, and lists them', async () => 
   const before = store.content();
   const { plan, warnings } = await preview(store, [], { prefix: 's/', target: since });
   expect(warnings).toContain(
-    'Left alone: 6 keys with a live lease (s/expired, s/leader, s/members/b, s/resigned, s/sync, s/taken).',
+    'Skipped: 6 keys with an active lease (s/expired, s/leader, s/members/b, s/resigned, s/sync, s/taken).',
   );
   await run(store, plan);
   expect(store.content()).toEqual({ ...before, 's/config': 'good' });

@@ -90,7 +90,7 @@ it('says what it leaves out, also in the file', () => {
   expect(written()).toMatchObject({ text: null, notImitated: [{ cause: 'clockStepped' }] });
   end(2, 'outOfMemory');
   expect(faults()).toEqual(['kill node-2 for 10 s']);
-  expect(written().text).toMatch(/^# Not imitated: .*clock/m);
+  expect(written().text).toMatch(/^# Not simulated: .*clock/m);
   expect(caveats()).toContain('for a different reason');
 });
 

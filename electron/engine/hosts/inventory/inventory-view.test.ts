@@ -110,7 +110,7 @@ it("takes the operator's user, key and jump hosts instead of what cannot be read
   const text =
     'db[1:6]\n[all:vars]\nansible_user={{ a }}\nansible_private_key_file={{ b }}\nansible_ssh_common_args=-J {{ c }}\n';
   expect(leftOut((await view(text)).skipped)).toMatchObject([
-    { sentence: expect.stringMatching(/^db1, db2, db3 and 3 more are left out: /) },
+    { sentence: expect.stringMatching(/^db1, db2, db3 and 3 more are skipped: /) },
   ]);
   const { hosts, skipped } = await view(text, { user: 'root', keyFile: '/key', via: 'gate' });
   expect(skipped).toEqual([]);

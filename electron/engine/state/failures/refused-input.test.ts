@@ -17,7 +17,7 @@ it('names the field and its rule, and does not repeat what was given', async () 
     data: {
       kind: 'badInput',
       message:
-        'The input is not valid. name: use lower-case letters, digits and hyphens, 32 at most; peerPort: Too big: expected number to be <=65535.',
+        'The input is not valid. name: use up to 32 lower-case letters, digits and hyphens; peerPort: Too big: expected number to be <=65535.',
       nextStep: 'Nothing was changed. Correct the input, then try again.',
     },
   });
@@ -26,7 +26,7 @@ it('names the field and its rule, and does not repeat what was given', async () 
 it('names a place in a list', async () => {
   const request = { name: 'orders', hostIds: ['h-00000001', 'alpha'], peerPort: null, clientPort: null };
   await expect(client.plan(request)).rejects.toMatchObject({
-    data: { message: 'The input is not valid. hostIds.1: a host id is "h-" and 8 letters or digits.' },
+    data: { message: 'The input is not valid. hostIds.1: a host ID is "h-" followed by 8 letters or digits.' },
   });
 });
 

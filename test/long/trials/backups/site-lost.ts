@@ -42,7 +42,7 @@ export async function benchSiteLost(args: readonly string[]): Promise<void> {
     const notes = () => homes.flatMap((home) => globSync(join(home, '.synod/nodes/*/data/backups/*.json')));
     await until('a second copy', () => notes().filter((path) => path.endsWith(`${name}.json`)).length > 1);
     assert.match(await first.run('backup list orders'), new RegExp(`${name}  \\(host-\\d, host-\\d, S3\\)`));
-    assert.match(await first.run('cluster status orders'), /backups: last good one/);
+    assert.match(await first.run('cluster status orders'), /backups: last successful backup/);
     await first.run(`backup save ${name} --to saved.age`);
     execFileSync('age', ['-d', '-i', key, '-o', join(place, 'plain'), join(place, 'first/saved.age')]);
     await first.run(`backup verify ${join(place, 'plain')}`);

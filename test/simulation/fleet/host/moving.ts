@@ -28,7 +28,7 @@ function validFolder(files: HostFiles, { old, new: wanted, config }: MoveFolders
   if (`${wanted}/`.startsWith(`${old}/`)) throw something(`${wanted} is inside of ${old}`);
   if (files.isFolder(moved)) return moved;
   if (files.isFolder(old)) return old;
-  throw new ScriptExit(1, `there is no folder ${old}`);
+  throw new ScriptExit(1, `there is no directory ${old}`);
 }
 
 export const room = simulated(checkRoom, ({ host, files }, folders) => {
@@ -49,7 +49,7 @@ export const move = simulated(moveFolder, (run, { folders, action, fence }) => {
     files.remove(`${old}.moved`);
     removeLeftovers(files, old);
     if (action.isChosen) tidyAbove(files, old);
-    return `${old}.moved is gone`;
+    return `${old}.moved was deleted`;
   }
   if (validFolder(files, folders) !== old) {
     removeLeftovers(files, old);
@@ -57,7 +57,7 @@ export const move = simulated(moveFolder, (run, { folders, action, fence }) => {
   }
   if (files.exists(`${old}/superblock`)) for (const path of [`${wanted}.part`, wanted]) files.remove(path);
   if (action.isChosen) tidyAbove(files, wanted);
-  return `the data are in ${old}`;
+  return `the data is in ${old}`;
 });
 
 async function copy({ files, pause }: ScriptRun, folders: MoveFolders): Promise<string> {
@@ -73,7 +73,7 @@ async function copy({ files, pause }: ScriptRun, folders: MoveFolders): Promise<
   files.copy(`${old}.moved`, `${wanted}.part`);
   await pause();
   files.rename(`${wanted}.part`, wanted);
-  return `${files.find(wanted).filter((path) => files.read(path) !== undefined).length} files, equal by SHA-256`;
+  return `${files.find(wanted).filter((path) => files.read(path) !== undefined).length} files, verified with SHA-256`;
 }
 
 function removeLeftovers(files: HostFiles, old: string): void {

@@ -73,7 +73,7 @@ function makeFolders({ files, user }: ScriptRun, { place }: RecordPlace, path: s
   const folder = parentOf(path);
   const missing = [parentOf(folder), folder].filter((one) => !files.isFolder(one));
   for (const one of missing) {
-    if (files.exists(one)) throw inTheWay(`${one} is a symbolic link, not a folder`);
+    if (files.exists(one)) throw inTheWay(`${one} is a symbolic link, not a directory`);
     files.makeFolder(one, { owner: user, group: user, mode: one === folder || place.name === 'home' ? 0o700 : 0o755 });
   }
   return missing;

@@ -61,5 +61,5 @@ export function checkFence(files: HostFiles, fence: LockFence | null | undefined
   if (!fence) return;
   const lock = files.text(fence.path);
   if (lock === undefined ? fence.mayVanish : lock.includes(`\n  "token": "${fence.token}",\n`)) return;
-  throw new ScriptExit(LOCK_LOST, 'this operation does not hold the lock of this host any more');
+  throw new ScriptExit(LOCK_LOST, 'this operation no longer holds the lock on this host');
 }

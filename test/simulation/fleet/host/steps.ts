@@ -28,7 +28,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
     case 'noUser':
       return host.users.delete(resource.name);
     case 'folder':
-      if (type === 'link') throw inTheWay(`${path} is a symbolic link, not a folder`);
+      if (type === 'link') throw inTheWay(`${path} is a symbolic link, not a directory`);
       return files.makeFolder(path, owned(resource.access));
     case 'file':
       if (type !== undefined && type !== 'file') throw inTheWay(`${path} is not a plain file`);
@@ -38,7 +38,7 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
       return files.link(path, resource.to, { owner: user, group: user });
     case 'noFile':
     case 'noLinger':
-      if (type === 'folder') throw inTheWay(`${path} is a folder`);
+      if (type === 'folder') throw inTheWay(`${path} is a directory`);
       return files.remove(path);
     case 'noTree':
       if (type === 'link') throw inTheWay(`${path} is a link`);

@@ -57,7 +57,7 @@ export interface Recovered extends InstalledState {
 /** Throws ConfigError. */
 export function readInstalled(files: Files, configPath: string): Installed {
   const config = nodeConfigSchema.safeParse(jsonAt(files, configPath)).data;
-  if (config === undefined) throw new ConfigError(`${configPath} is no node configuration`);
+  if (config === undefined) throw new ConfigError(`${configPath} is not a valid node configuration`);
   const folder = posix.dirname(configPath);
   const at = (path: string) => (path.startsWith('/') ? path : `${folder}/${path}`);
   const self = namedIn(config).find(({ nodeId }) => nodeId === config.nodeId) as MemberAddress;
@@ -128,12 +128,12 @@ async function plantSeed({ files, config, dataDir, generationId, at }: Installed
   const path = at(seed.file);
   if (log.acceptedUpTo === 0 && snapshotsIn(files, dataDir).length === 0) {
     const bytes = bytesAt(files, path);
-    const unusable = (what: string) => new DataDamagedError(`this node must begin with ${path}, and ${what}`);
+    const unusable = (what: string) => new DataDamagedError(`this node must start from ${path}, but ${what}`);
     if (bytes === null) throw unusable('it cannot be read');
-    if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 is another');
+    if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 differs');
     const machine = asSeed(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
     if (seed.slot === 1) leaveSlotZero(machine);
-    if (machine.appliedUpTo !== seed.slot) throw unusable(`it is of slot ${machine.appliedUpTo}, not ${seed.slot}`);
+    if (machine.appliedUpTo !== seed.slot) throw unusable(`it is at slot ${machine.appliedUpTo}, not ${seed.slot}`);
     const first = firstConfiguration(config.members);
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
     const of = { clusterId: generationId, configuration: { ...first, nextMemberSlot } };

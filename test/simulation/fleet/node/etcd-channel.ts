@@ -105,7 +105,7 @@ export class SimulatedEtcdChannel implements EtcdChannel {
       if ('code' in found)
         return after(found.afterMs, () => reject(this.#error('notSent', 'cannot connect', found.code)));
       const { process, service } = found;
-      after(timeoutMs, () => reject(this.#error('timeout', `no answer within ${timeoutMs} ms`)));
+      after(timeoutMs, () => reject(this.#error('timeout', `no response within ${timeoutMs} ms`)));
       const answer = (settle: () => void) => reaches(this.#origin, process.machine) && after(delayMs, settle);
       if (!reaches(this.#origin, process.machine)) return;
       void process

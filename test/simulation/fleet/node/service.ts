@@ -105,7 +105,7 @@ export class Service {
     const { state } = this;
     if (state.state === 'running') return state;
     const message = `node ${state.nodeId} did not start: ${state.reason}`;
-    const nextStep = 'look at its log, fix the cause, then start the node again';
+    const nextStep = 'check its log, fix the cause, then start the node again';
     throw new CallFailedError({ kind: 'failed', message, nextStep, exitReason: state.exitReason });
   }
 

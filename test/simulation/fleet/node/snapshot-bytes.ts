@@ -37,7 +37,7 @@ export function encodeSnapshot(
 /** Throws DataDamagedError. */
 export function parseSnapshot(bytes: Buffer): Snapshot {
   const slot = snapshotSlotIn(bytes);
-  if (slot === null) throw new DataDamagedError('it does not begin as a snapshot');
+  if (slot === null) throw new DataDamagedError('it does not start with a snapshot header');
   const body = bytes.subarray(SNAPSHOT_PREAMBLE_BYTES, SNAPSHOT_PREAMBLE_BYTES + bytes.readUInt32LE(12));
   const nameEnd = 12 + body.readUInt32LE(8);
   const chunks: Buffer[] = [];

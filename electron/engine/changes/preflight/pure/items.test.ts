@@ -184,7 +184,7 @@ describe('judging calls', () => {
     const of = (one: ReturnType<typeof call>) => linkItem({ ...link, listener: 'listening', call: one });
     expect(of(call('open', [0.3, 0.2, 9]))).toMatchObject({ verdict: 'pass', roundTripMs: 0.3 });
     expect(of(call('open', [80, 81, 82]))).toMatchObject({ verdict: 'warn', roundTripMs: 81 });
-    expect(of(call('timeout'))).toMatchObject({ verdict: 'fail', found: 'no answer: packets are dropped' });
+    expect(of(call('timeout'))).toMatchObject({ verdict: 'fail', found: 'no response: packets are dropped' });
     expect(of(call('refused'))).toMatchObject({ verdict: 'fail', found: expect.stringContaining('by a firewall') });
     expect(of(call('other', [1]))).toMatchObject({
       verdict: 'fail',

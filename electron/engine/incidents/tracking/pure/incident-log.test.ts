@@ -143,7 +143,7 @@ it('makes one incident of spells that are too short alone, from the first to the
   const spells = Array.from({ length: 12 }, (_, at): Spell => ['noQuorum', orders, 20 * at + 10, 20 * at + 12]);
   expect(watch(new IncidentLog(), spells, [0, 80]).incidents).toEqual([]);
   expect(watch(new IncidentLog(), spells, [0, 400]).incidents).toMatchObject([
-    { title: 'orders had no quorum repeatedly', beganAtUnixMs: 9000, endedAtUnixMs: 232_000 },
+    { title: 'orders had no quorum on several occasions', beganAtUnixMs: 9000, endedAtUnixMs: 232_000 },
   ]);
 });
 

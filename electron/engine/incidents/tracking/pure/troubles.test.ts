@@ -45,7 +45,7 @@ function titles(...given: Parameters<typeof look>): string[] {
 
 it.each([
   ['late samples do not add up', { 1: lost, 2: lost, 3: lost }, []],
-  ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not respond repeatedly']],
+  ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not respond on several occasions']],
 ])('%s', (_title, change, wanted) => {
   const log = new SymptomLog([]);
   for (let second = 0; second < 80; second++)
