@@ -164,7 +164,7 @@ export function takesBackups(view: BackupsView | undefined): boolean {
 }
 
 const WHY_EVERYTHING = {
-  noStore: 'no backups are sent off the hosts',
+  noStore: 'no backups are stored off-host',
   ownDisk: "the backup directory is on a host's own disk",
   nothingSent: 'the destination has no backup of this data yet',
 };

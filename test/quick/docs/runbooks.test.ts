@@ -13,9 +13,9 @@ it('each page has a name in the contract', () => {
 it.each(runbookSchema.options)('%s says how it looks, what to do and how to check', (runbook) => {
   expect(textOf(runbook).match(/^##? .*/gm)).toEqual([
     `# ${runbookTitles[runbook]}`,
-    '## How it looks',
+    '## Symptoms',
     '## What to do',
-    '## How to check',
+    '## Verify the result',
   ]);
   expect(sectionsOf(runbook).at(-1)?.commands).not.toEqual([]);
 });

@@ -56,7 +56,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
 
   it('is not asked for what would be refused anyway', async () => {
     const { code, said } = await run('host', 'remove', 'host-1', '--gone');
-    expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 hosts node-1') as string });
+    expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 runs node-1') as string });
   });
 
   it('is asked on the terminal itself where stderr goes to a file, unless a script runs the command', async () => {

@@ -31,7 +31,7 @@ export interface RunbookCase {
   readonly obstacle?: (site: Site) => string | null;
 }
 
-const LOOKS = 'How it looks';
+const LOOKS = 'Symptoms';
 const MEGABYTE = Buffer.alloc(1_000_000, 'x');
 
 const put = ({ client }: Testbed, key: string, value: string) => until(`a put of ${key}`, () => client.put(key, value));
@@ -119,12 +119,12 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         await testbed.site.succeeds('synod cluster backup orders --to orders.backup');
         await testbed.client.deleteRange({ key: Buffer.from('config/limits') });
       },
-      'If the history no longer has them': (testbed) => put(testbed, 'config/limits', 'later'),
+      'If the history is no longer available': (testbed) => put(testbed, 'config/limits', 'later'),
     },
     after: {
       'Find the change, and undo it': has('config/limits', '100'),
-      'If the history no longer has them': has('config/limits', '100'),
-      'If it was the wrong backup': has('config/limits', 'later'),
+      'If the history is no longer available': has('config/limits', '100'),
+      'If you restored the wrong backup': has('config/limits', 'later'),
     },
   },
   'no-quorum': {
@@ -136,7 +136,7 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
   },
   'quota-reached': {
     before: { [LOOKS]: fillQuota, 'Or raise the quota': fillQuota },
-    after: { 'Delete keys, and drop the history': (testbed) => put(testbed, 'room', 'again') },
+    after: { 'Delete keys and compact the history': (testbed) => put(testbed, 'room', 'again') },
   },
   'disk-full': {
     obstacle: ({ smallDisk }) => (smallDisk === null ? 'only root can mount a small disk' : null),
@@ -173,7 +173,7 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
       },
     },
     after: {
-      async 'How to check'({ site }) {
+      async 'Verify the result'({ site }) {
         stopCalling();
         await site.useAccess();
       },
@@ -251,9 +251,9 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         rmSync(join(site.nodeDirOn('db2'), 'data'), { recursive: true });
         await site.run('synod node start node-2');
       },
-      'The host is gone': ({ site }) => site.cutPower('db3'),
+      'The host is permanently lost': ({ site }) => site.cutPower('db3'),
     },
-    after: { 'How to check': ({ site }) => site.renameSpare() },
+    after: { 'Verify the result': ({ site }) => site.renameSpare() },
   },
   'majority-lost': {
     before: {

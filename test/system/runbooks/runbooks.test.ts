@@ -55,7 +55,7 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
     for (const { heading, commands } of sections) {
       await before[heading]?.(testbed);
       // Those that only look are repeated, because a status takes some seconds to follow.
-      const onlyLooks = heading.startsWith('How ');
+      const onlyLooks = ['Symptoms', 'Verify the result'].includes(heading);
       for (const command of commands)
         await (onlyLooks ? until(command.line, () => follow(command), SEEN_WITHIN_MS) : follow(command));
       await after[heading]?.(testbed);

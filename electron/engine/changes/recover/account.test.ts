@@ -17,7 +17,7 @@ describe('the account of the loss', () => {
   it('counts what a lost node was last seen to have decided', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { decidedUpTo: 130, peers: [] } });
     expect(previewOf(facts).account?.lostSlots).toBe(28);
-    expect(said(facts)?.[2]).toMatch(/^Given up: .* may still be on db2 and db3/);
+    expect(said(facts)?.[2]).toMatch(/^Possibly lost: .* may still be on db2 and db3/);
   });
 
   it('goes back in time with a log that ends at a lost value', () => {

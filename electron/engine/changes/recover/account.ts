@@ -30,7 +30,7 @@ export function accountOf(facts: Facts): LossAccount {
   };
   const entry = (label: string, text: string, details: string[] = []) => ({ label, text, details });
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
-  const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Given up';
+  const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
   const entries = [
     entry('Certainly chosen', sayChosen(facts)),
     entry('Possibly acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),

@@ -52,7 +52,7 @@ export function hostInUse(store: FleetStore, { name }: StoredHost, member: Store
     : [{ kind: 'removeNode', ...names }, replace];
   return new FailureError({
     ...facts,
-    message: `${name} hosts ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
+    message: `${name} runs ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
     nextStep: isOnly
       ? 'To keep its data, replace the node with a node on another host. Otherwise destroy the cluster. Then remove the host.'
       : 'Remove the node from the cluster, which keeps running, or replace it with a node on another host. Then remove the host.',

@@ -66,7 +66,7 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
     ...sent,
     log: { version, restorable: revision && { revision, untilUnixMs: HOUR_MS - 20_000 }, trouble: null },
   });
-  expect(costOf(statusOf({}, undefined))).toContain('no backups are sent off the hosts');
+  expect(costOf(statusOf({}, undefined))).toContain('no backups are stored off-host');
   expect(costOf(statusOf(hourly, { ...sent, ownDiskOf: 1 }))).toContain('own disk');
   expect(costOf(statusOf(hourly, { ...asWanted, lastAtUnixMs: null }))).toContain('has no backup');
   expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');

@@ -172,5 +172,5 @@ export function sayFateOfBackups(status: ClusterStatus): string[] {
 export const MOUNT_IT = 'Mount the share there or choose another backup destination, then test the backups.';
 
 export function sayOwnDisk(path: string, host: string): string {
-  return `${path} is on ${host}'s own disk, so the last backup is not off the hosts.`;
+  return `${path} is on ${host}'s own disk, so the last backup would be lost with that host.`;
 }

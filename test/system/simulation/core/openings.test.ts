@@ -13,14 +13,14 @@ const SAME_OPENING_EVERY = 85;
 
 test.for([
   [5, 'abandonReseed: Check the hosts'],
-  [20, 'restart: Report the hosts that did not answer'],
-  [25, 'apply: Report the hosts that did not answer'],
-  [30, 'followHost: Report the hosts that did not answer'],
+  [20, 'restart: Report the hosts that did not respond'],
+  [25, 'apply: Report the hosts that did not respond'],
+  [30, 'followHost: Report the hosts that did not respond'],
   [35, 'rotationRound: New certificates: restart the nodes of earlier releases'],
   [40, 'rotation: Replace the CA after a renewal'],
   [45, 'rotation: Create a CA to replace the lost CA'],
   [50, 'recover: Save the data that exists only in memory'],
-  [55, 'restoreAsNew: Report the hosts that did not answer'],
+  [55, 'restoreAsNew: Report the hosts that did not respond'],
   [60, 'rotation: Install the intermediate CA'],
 ] as const)('the opening of seed %i leads to "%s", and breaks no promise', options, async ([first, step]) => {
   let begun = 0;

@@ -43,7 +43,7 @@ export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'ma
 
 /** Ends the rollout with this failure if hosts did not answer. */
 export const reportHostsAway = (failure: (rollout: Rollout) => FailureError): RolloutStep => ({
-  title: 'Report the hosts that did not answer',
+  title: 'Report the hosts that did not respond',
   risk: 'none',
   applies: ({ away }) => away.length > 0,
   run(rollout) {

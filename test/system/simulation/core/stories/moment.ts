@@ -68,7 +68,7 @@ describe('a restore to a moment', () => {
     expect(await stage.get(2, 'k')).toBe('4');
   });
 
-  for (const step of ['Stop node', 'Start the generation', 'Write and read'])
+  for (const step of ['Stop node', 'Begin the generation', 'Write and read'])
     story(`is continued after "${step}" by the same words, later and without the store`, async (ann, stage) => {
       const { restore, revisionOf } = await record(stage);
       await ann.killedAt(step, restore(ann, ago(30_000)));
@@ -97,7 +97,7 @@ describe('a restore to a moment', () => {
 
   story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
     const { restore, revisionOf } = await record(stage);
-    await ann.killedAt('Start the generation', restore(ann, ago(30_000)));
+    await ann.killedAt('Begin the generation', restore(ann, ago(30_000)));
     await expect(restore(ann, toRevision(revisionOf(1)))).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
     await ann.done(restore(ann, { ...toRevision(revisionOf(2)), from: undefined }));
     expect(await stage.get(2, 'k')).toBe('2');

@@ -78,7 +78,7 @@ describe('a host with a new address', () => {
     await ann.view(({ quorum, leader }) => quorum.working === 2 && leader !== null);
     expect(await ann.failure(ann.restart())).toMatchObject({
       kind: 'wouldLoseQuorum',
-      nextStep: saying('If host-3 is permanently gone, first remove node-'),
+      nextStep: saying('If host-3 is permanently lost, first remove node-'),
       remedies: [{ kind: 'removeNode' }, { kind: 'replaceNode' }],
     });
     // Its old address is still there, and with it a quorum that has no node to spare.

@@ -126,7 +126,7 @@ describe('an interrupted recovery on emptied hosts', () => {
   }
 
   story('is continued, although they have no files yet', async (ann, stage) => {
-    await interrupt(ann, stage, 'Start the generation');
+    await interrupt(ann, stage, 'Begin the generation');
     await ann.done(ann.recover());
     expect((await ann.whole()).generationNumber).toBe(2);
     expect(await stage.get(1, 'k')).toBe('new');

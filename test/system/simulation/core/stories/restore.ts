@@ -98,7 +98,7 @@ describe('a restore in place', () => {
     const { backup } = await backUp(ann, stage);
     stage.empty(1, 2, 3);
     await ann.reopen();
-    await ann.killedAt('Start the generation', ann.restore(backup));
+    await ann.killedAt('Begin the generation', ann.restore(backup));
     await ann.done(ann.restore(backup));
     await expectServed(stage, 'old');
   });
@@ -112,7 +112,7 @@ describe('a restore in place', () => {
 
   story('can be undone from the one disk that is left, after a recovery has finished it', async (ann, stage) => {
     const { clusterId, calls } = ann;
-    await ann.killedAt('Start the generation', ann.restore((await backUp(ann, stage)).backup));
+    await ann.killedAt('Begin the generation', ann.restore((await backUp(ann, stage)).backup));
     stage.empty(1, 2);
     await ann.reopen();
     expect((await calls.recoveries.preview({ clusterId })).warnings).toContainEqual(saying('the interrupted restore'));
@@ -127,7 +127,7 @@ describe('a restore in place', () => {
   story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     const { nodeId } = await ann.nodeOn(1);
-    await ann.killedAt('Start the generation', ann.restore(backup));
+    await ann.killedAt('Begin the generation', ann.restore(backup));
     await expect(stage.host(1).services.start(nodeId)).rejects.toMatchObject({
       callError: { exitReason: 'superseded' },
     });

@@ -107,7 +107,7 @@ describe('a second console keeps the data', () => {
       const { dataDir } = stage.place.node((await ann.nodeOn(1)).nodeId);
       stage.empty(2, 3);
       await ann.reopen();
-      await ann.reaches('Start the generation', ann.recover());
+      await ann.reaches('Begin the generation', ann.recover());
       while (!stage.host(1).files.exists(`${setAsideIn(dataDir, generation)}.part/log`)) await sleep(1);
       stage.powerOff(1);
       ann.close();

@@ -135,7 +135,7 @@ describe('what is unfinished', () => {
     const path = join(stage.folder, 'backup');
     await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
     stage.empty(3);
-    await ann.killedAt('Start the generation', ann.restore({ kind: 'backup', path }));
+    await ann.killedAt('Begin the generation', ann.restore({ kind: 'backup', path }));
     await ann.done(ann.abandon());
     await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
     await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
