@@ -1,6 +1,6 @@
 /**
  * The leases that the log has granted, and the keys attached to them. Every node must reach the same state, so there is
- * no time in here. The nodes' clocks decide when a lease has expired (runtime/clients/lease-clock.ts), and that counts
+ * no time in here. The nodes' clocks decide when a lease has expired (server/clients/lease-clock.ts), and that counts
  * only if the log has not renewed the lease since the slot that the clock counted from.
  */
 import type { AuthorText } from '../shared/contract/clients/stamp.ts';

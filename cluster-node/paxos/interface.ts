@@ -64,7 +64,7 @@ export interface RecoveredState {
 export type DurableRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
   | { readonly kind: 'accepted'; readonly entry: Entry }
-  /** Knowledge, not a vote: may be lost in a crash without harm, so nothing waits for it. Entries up to it, or a snapshot, are on disk. */
+  /** Knowledge, not a vote: may be lost in a crash without harm, so only snapshots wait for it. Entries up to it, or a snapshot, are on disk. */
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
 export type Input =

@@ -219,7 +219,7 @@ export class Learner {
     this.#sendEntries(to, fromSlot, { entries: decided, snapshotSlot: decided.length > 0 ? 0 : snapshotSlot });
   }
 
-  /** Records the decided slot; once in a while is enough, since it only shortens recovery. */
+  /** Records the decided slot. No vote depends on it, but it shortens recovery, and the node's snapshots wait for it. */
   record(): void {
     const { log, out } = this.#parts;
     if (log.decidedUpTo === this.#recordedUpTo) return;

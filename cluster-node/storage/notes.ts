@@ -1,4 +1,4 @@
-/** The formats of two small notes beside the log, for the node that keeps them (runtime/) and for `inspect`. */
+/** The formats of two small notes beside the log, for the node that keeps them (server/) and for `inspect`. */
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 

@@ -1,5 +1,5 @@
 /**
- * A note in the data folder that the cluster went on without this data, in a later generation (contract/generation.ts).
+ * A note in the data folder that the cluster went on without this data, in a later generation (contract/cluster/generation.ts).
  * A node never starts with such a folder. The data stays, because it may hold writes that the later generation lacks.
  */
 import { readFile } from 'node:fs/promises';

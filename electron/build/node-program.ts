@@ -1,4 +1,4 @@
-/** Wraps the node's program for the loader that keeps its compiled code (runtime/process/compiled-code.ts). */
+/** Wraps the node's program for the loader that keeps its compiled code (server/process/compiled-code.ts). */
 import { type BuildOptions, build } from 'esbuild';
 
 /** Stands for the end of a comment within the program. test/fixtures/warm-start.cjs undoes the wrapping too. */

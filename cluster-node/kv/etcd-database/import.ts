@@ -1,5 +1,5 @@
 /**
- * Converts etcd's database into a machine's stream (machine/snapshot-format.ts), with the same bytes on every node. A
+ * Converts etcd's database into a machine's stream (shared/formats/snapshot-format.ts), with the same bytes on every node. A
  * first pass notes where each key's versions are in the file, and a second one reads them key by key.
  */
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';

@@ -1,9 +1,9 @@
 /**
  * `synod-node agent`: runs on a host for the lifetime of one SSH channel. It reads requests from standard input and
- * writes replies, samples and node events to standard output, one JSON object a line (contract/agent.ts); logs go to
+ * writes replies, samples and node events to standard output, one JSON object a line (contract/calls/agent.ts); logs go to
  * standard error. It holds no essential state: nodes belong to their supervisors or to systemd, faults to the nodes, so
  * that an agent may die at any moment, and several may run at once. One agent serves one place of the host
- * (contract/host-layout.ts).
+ * (contract/host/host-layout.ts).
  */
 import { homedir, hostname } from 'node:os';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** Every call of contract/agent.ts and what it does on this host. */
+/** Every call of contract/calls/agent.ts and what it does on this host. */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { z } from 'zod';
 import {

@@ -1,4 +1,4 @@
-/** Pages of a unit's log in the journal (contract/log-page.ts), read from journalctl until the page is full. */
+/** Pages of a unit's log in the journal (contract/calls/log-page.ts), read from journalctl until the page is full. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { LogEntry, LogPage, LogPageRequest } from '../../shared/contract/calls/log-page.ts';

@@ -1,5 +1,5 @@
 /**
- * Pages of a node's log file (contract/log-page.ts). The file is rotated by copying and truncating it, so an offset
+ * Pages of a node's log file (contract/calls/log-page.ts). The file is rotated by copying and truncating it, so an offset
  * alone soon becomes invalid. A position therefore identifies the file by its first line, which moves into the copy.
  */
 import { createHash } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * The nodes of one place of this host (contract/host-layout.ts), and what each node's own configuration says about it.
+ * The nodes of one place of this host (contract/host/host-layout.ts), and what each node's own configuration says about it.
  */
 import { access, lstat, readdir, readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';

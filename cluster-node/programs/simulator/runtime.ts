@@ -1,5 +1,5 @@
 /**
- * A node's runtime in virtual time. Like the real one (runtime/loop), it gives the core its inputs, syncs one batch of
+ * A node's runtime in virtual time. Like the real one (server/loop), it gives the core its inputs, syncs one batch of
  * records at a time, and holds messages back until their records are durable. Disk, network and machine come from the
  * subclass: node.ts for a drill, and test/simulation/node.ts for the search for bugs.
  */

@@ -1,4 +1,4 @@
-/** The calls that a supervisor serves on its unix socket, using the line protocol of contract/admin.ts. */
+/** The calls that a supervisor serves on its unix socket, using the line protocol of contract/calls/admin.ts. */
 import { createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
 import { LineSplitter } from '../../server/api/line-splitter.ts';

@@ -1,4 +1,4 @@
-/** One call over a unix socket that speaks the line protocol of contract/admin.ts: connect, ask, read the answer, close. */
+/** One call over a unix socket that speaks the line protocol of contract/calls/admin.ts: connect, ask, read the answer, close. */
 import { connect } from 'node:net';
 import type { z } from 'zod';
 import { LineSplitter } from '../../server/api/line-splitter.ts';

@@ -1,6 +1,6 @@
 /**
  * The admin API: line-delimited JSON on a unix socket that only the node's own user can open (the folder is 0700, the
- * socket 0600). Calls and their schemas are contract/admin.ts; every line is parsed before anything is done with it.
+ * socket 0600). Calls and their schemas are contract/calls/admin.ts; every line is parsed before anything is done with it.
  * The socket opens before the node is ready: until `serve` every call is answered with what the node is doing.
  */
 import { chmodSync, lstatSync, mkdirSync, rmSync } from 'node:fs';

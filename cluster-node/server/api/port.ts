@@ -62,9 +62,9 @@ export interface Requester {
 
 export interface NodePort {
   readonly clusterId: string;
-  /** From 1; see contract/generation.ts. */
+  /** From 1; see contract/cluster/generation.ts. */
   readonly generation: number;
-  /** Leases that were last renewed up to this slot are left to expire; see contract/generation.ts. 0: none. */
+  /** Leases that were last renewed up to this slot are left to expire; see contract/cluster/generation.ts. 0: none. */
   readonly takenBackTo: Slot;
   readonly self: MemberAddress;
   readonly members: readonly Member[];
@@ -81,7 +81,7 @@ export interface NodePort {
   readonly passwords: Passwords;
   /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null;
-  /** Whether this node knows that the cluster has executed a large write (machine/check.ts). */
+  /** Whether this node knows that the cluster has executed a large write (kv/check.ts). */
   readonly hasLargeWrites: boolean;
   /** The minimum duration of a lease. */
   readonly minLeaseSeconds: number;

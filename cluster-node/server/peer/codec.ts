@@ -1,6 +1,6 @@
 /**
  * Messages between nodes as bytes. A frame is a length (u32, of what follows), a type (u8) and the fields of the
- * message in the order of contract/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by
+ * message in the order of contract/cluster/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by
  * hand, because it is the hottest code on the wire and each field needs a deliberate bound.
  */
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';

@@ -1,5 +1,5 @@
 /**
- * What one peer is told of the length of this node's log. The peer remembers it (runtime/members/known-disks.ts), and so
+ * What one peer is told of the length of this node's log. The peer remembers it (server/members/known-disks.ts), and so
  * notices a disk that comes back without records that it had confirmed.
  */
 

@@ -1,5 +1,5 @@
 /**
- * `synod-node backup`: does one job of contract/backup-jobs.ts. It is a process of its own, so that hashing, encryption
+ * `synod-node backup`: does one job of contract/services/backup-jobs.ts. It is a process of its own, so that hashing, encryption
  * and a store that hangs never cost a node time or memory.
  */
 import { createHash } from 'node:crypto';

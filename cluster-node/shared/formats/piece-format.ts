@@ -1,5 +1,5 @@
 /**
- * The bytes of a piece of log (contract/pieces.ts), before encryption. Integers are little-endian.
+ * The bytes of a piece of log (contract/services/pieces.ts), before encryption. Integers are little-endian.
  *
  *   "SYNODLP1"
  *   the head, as a record: JSON in UTF-8

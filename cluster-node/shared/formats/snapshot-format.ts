@@ -11,11 +11,11 @@
  *   session    origin u16, boot u64, floor u64; by origin ascending, then as Sessions keeps them
  *   sequences  u64 each, up to 4096 of them, ascending: applied ones of the session before
  *   lease      id i64, seconds u64, the slot that renewed it last u64; in the order in which they were granted
- *   admin      from format 2 on: a piece of the JSON text of users, roles and alarms (machine/admin/admin-change.ts)
+ *   admin      from format 2 on: a piece of the JSON text of users, roles and alarms (kv/admin/admin-change.ts)
  *   key        its bytes; keys ascend
  *   pair       revision u64, createRevision u64, version u64, lease i64, then the value; the versions of a key, newest first
  *   deletion   revision u64
- *   author     in format 3, after the keys: its text (contract/stamp.ts); each is numbered from 0 for the next record of stamps
+ *   author     in format 3, after the keys: its text (contract/clients/stamp.ts); each is numbered from 0 for the next record of stamps
  *   stamps     revision u64, Unix milliseconds u64, author u16 each, up to 4096 of them; revisions ascend
  *   clock      after the stamps: the latest time that one has had, u64
  *   end        keys u64, versions u64, CRC-32 u32 of all bytes before this record

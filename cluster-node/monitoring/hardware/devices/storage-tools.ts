@@ -1,4 +1,4 @@
-/** Asks the programs of contract/storage-tools.ts through one lasting shell, because each fork pauses a large node. */
+/** Asks the programs of contract/host/storage-tools.ts through one lasting shell, because each fork pauses a large node. */
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import {

@@ -1,4 +1,4 @@
-/** Reads from a flight record when its node had every acknowledged write (runtime/clients/caught-up.ts). */
+/** Reads from a flight record when its node had every acknowledged write (server/clients/caught-up.ts). */
 import type { DiskSurvey } from '../../../shared/contract/cluster/salvage.ts';
 import { stampNow } from '../../../monitoring/recorder/format.ts';
 import { type Line, RecordFiles, sampleIn } from '../../../monitoring/recorder/record-files.ts';

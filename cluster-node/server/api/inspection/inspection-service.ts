@@ -1,4 +1,4 @@
-/** Answers the questions of contract/inspection.ts. Long ones run in steps, so that clients hardly wait. */
+/** Answers the questions of contract/clients/inspection.ts. Long ones run in steps, so that clients hardly wait. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as z from 'zod';
 import {

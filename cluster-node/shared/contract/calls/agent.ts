@@ -45,7 +45,7 @@ function passedOnAs<Field extends string, Params extends z.ZodType, Result>(
   return { params: z.object(shape), result, field };
 }
 
-/** The admin calls of a node (contract/admin.ts) that the agent passes on. */
+/** The admin calls of a node (contract/calls/admin.ts) that the agent passes on. */
 export const nodeCalls = {
   glance: passedOn(adminCalls.glance),
   transferLeadership: passedOn(adminCalls.transferLeadership),

@@ -1,4 +1,4 @@
-/** What nodes tell each other to compare their logs (runtime/state/log-comparison.ts). It is not a Paxos message. */
+/** What nodes tell each other to compare their logs (server/state/log-comparison.ts). It is not a Paxos message. */
 import * as z from 'zod';
 
 const whole = z.number().int().min(0);

@@ -179,7 +179,7 @@ export interface SocketUnits {
 /** The units that send the backups of a node in `system` to a folder. */
 export const backupSenderOf = (nodeId: string) => socketUnits(`synod_send-${nodeId}`);
 
-/** The units that run contract/storage-tools.ts as root for a node in `system`. */
+/** The units that run contract/host/storage-tools.ts as root for a node in `system`. */
 export const storageReaderOf = (nodeId: string) => socketUnits(`synod_storage-${nodeId}`);
 
 function socketUnits(name: string): SocketUnits {

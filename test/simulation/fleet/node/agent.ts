@@ -1,4 +1,4 @@
-/** The agent of a simulated host: the calls of contract/agent.ts, and what it reports each second. */
+/** The agent of a simulated host: the calls of contract/calls/agent.ts, and what it reports each second. */
 import { posix } from 'node:path';
 import type {
   AgentCall,
