@@ -129,7 +129,7 @@ describe('what a node says it lacks', () => {
       cluster.give(lagging, { kind: 'message', from: other, message: boast(700) });
     });
     expect(cluster.status(lagging).behind).toBe(
-      '700 decided slots are missing from slot 1 on: no peer that has them answers',
+      '700 decided slots are missing from slot 1 on: no peer that has them responds',
     );
   });
 

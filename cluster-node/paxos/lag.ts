@@ -46,7 +46,7 @@ export class Lag {
   text(): string | null {
     const { out, log, peers, membership, obstacle } = this.#parts;
     const { configId, self } = membership;
-    if (membership.isRemoved) return `member ${self} is not in the cluster any more, as of configuration ${configId}`;
+    if (membership.isRemoved) return `member ${self} is no longer in the cluster, as of configuration ${configId}`;
     const waitsFor = obstacle();
     if (waitsFor !== null) return waitsFor;
     const missing = this.#credibleUpTo - log.decidedUpTo;
@@ -54,10 +54,10 @@ export class Lag {
       const lacking = `${missing} decided slots are missing from slot ${log.decidedUpTo + 1} on`;
       const source = peers.mostDecided(out.nowMs);
       const asked = source === undefined || source.decidedUpTo <= log.decidedUpTo ? null : source.member;
-      const why = asked === null ? 'no peer that has them answers' : `${membership.nameOf(asked)} was asked for them`;
+      const why = asked === null ? 'no peer that has them responds' : `${membership.nameOf(asked)} was asked for them`;
       return `${lacking}: ${why}`;
     }
     if (membership.roleOf(self) !== null) return null;
-    return `member ${self} is not in the cluster yet, as far as configuration ${configId} tells`;
+    return `member ${self} is not in the cluster yet, as of configuration ${configId}`;
   }
 }

@@ -51,7 +51,7 @@ describe('a stop entry', () => {
     for (let sequence = 1; sequence <= 3; sequence++) cluster.propose(leader, `early ${sequence}`, sequence);
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
     for (let sequence = 4; sequence <= 6; sequence++) cluster.propose(leader, `late ${sequence}`, sequence);
-    expect(cluster.change(leader, ADD_FOURTH)).toContain('another change is under way');
+    expect(cluster.change(leader, ADD_FOURTH)).toContain('another change is in progress');
     cluster.cut.clear();
     cluster.run(500);
     expect(cluster.delivered(leader)).toEqual(['early 1', 'early 2', 'early 3', 'late 4', 'late 5', 'late 6']);

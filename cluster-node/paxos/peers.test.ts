@@ -135,10 +135,10 @@ describe('the reason for lagging', () => {
   });
 
   it.for([
-    [4, 'yet'],
-    [5, 'any more'],
-  ] as const)('of member 4, if the next member is %i, is that it is no member %s', ([nextMemberSlot, when]) => {
+    [4, 'not in the cluster yet'],
+    [5, 'no longer in the cluster'],
+  ] as const)('of member 4, if the next member is %i, is that it is %s', ([nextMemberSlot, text]) => {
     const node = new LoneCore({}, { self: 4, configuration: { ...voters(3), nextMemberSlot } });
-    expect(node.status.behind).toContain(`not in the cluster ${when}`);
+    expect(node.status.behind).toContain(text);
   });
 });

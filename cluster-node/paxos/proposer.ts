@@ -170,8 +170,8 @@ export class Proposer {
     const { leadership } = this;
     const peer = peers.get(target);
     const refuse = (reason: string) => out.event({ kind: 'transferFailed', target, reason });
-    if (leadership === null) return refuse('this node does not lead');
-    if (this.#transfer !== null) return refuse('another transfer is under way');
+    if (leadership === null) return refuse('this node is not the leader');
+    if (this.#transfer !== null) return refuse('another transfer is in progress');
     if (leadership.isStopping) return refuse('the members of the cluster are being changed');
     if (target === options.self || peer === undefined || !membership.isVoter(target))
       return refuse('the target is not another voter of the cluster');
@@ -189,11 +189,11 @@ export class Proposer {
       const { leader } = election;
       return refuse(
         'notLeader',
-        leader === 0 ? 'no leader is known here' : `${membership.nameOf(leader)} leads, not this node`,
+        leader === 0 ? 'this node knows of no leader' : `${membership.nameOf(leader)} is the leader, not this node`,
       );
     }
-    if (this.#transfer !== null) return refuse('busy', 'leadership is being handed over');
-    if (leadership.isStopping) return refuse('busy', 'another change is under way');
+    if (this.#transfer !== null) return refuse('busy', 'leadership is being transferred');
+    if (leadership.isStopping) return refuse('busy', 'another change is in progress');
     if (log.decidedUpTo < leadership.recoveredUpTo)
       return refuse('busy', 'this leader has not yet decided the slots left by earlier leaders: try again in a moment');
     const plan = planChange(membership.configuration, change, {
@@ -317,7 +317,7 @@ export class Proposer {
     this.#transfer = null;
     out.event({ kind: 'steppedDown', ballot: leadership.ballot, reason: isHandedOver ? 'transfer' : reason });
     if (this.#change !== null) {
-      const why = 'leadership was lost before the change was decided; it may still come into force';
+      const why = 'leadership was lost before the change was decided; it may still take effect';
       out.event({ kind: 'reconfigureRefused', change: this.#change, refusal: 'leadershipLost', reason: why });
     }
     this.#change = null;

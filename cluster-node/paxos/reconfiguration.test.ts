@@ -80,10 +80,10 @@ describe('a change is refused', () => {
     expect(refusal(full, { kind: 'addLearner', member: NEW_MEMBER })).toContain('63 members');
   });
 
-  it('when whom it is about is not there, or is a voter already', () => {
+  it('when whom it is about is not there, or is already a voter', () => {
     expect(refusal(THREE, { kind: 'promote', memberSlot: 9 })).toContain('no member 9');
     expect(refusal(THREE, { kind: 'remove', memberSlot: 9 })).toContain('no member 9');
-    expect(refusal(THREE, { kind: 'promote', memberSlot: 2 })).toContain('a voter already');
+    expect(refusal(THREE, { kind: 'promote', memberSlot: 2 })).toContain('already a voter');
   });
 
   it('when the learner is not connected or has not caught up', () => {

@@ -71,8 +71,8 @@ function obstacleToAdding({ members, nextMemberSlot }: Configuration, added: Omi
   if (members.length >= MAX_MEMBERS) return `the cluster has ${MAX_MEMBERS} members, which is the maximum`;
   if (nextMemberSlot > MAX_MEMBER_SLOT) return 'every member slot has been used once, and slots are never reused';
   for (const member of members) {
-    if (member.nodeId === added.nodeId) return `${nameOf(member)} has the node id ${added.nodeId} already`;
-    if (member.name === added.name) return `member ${member.memberSlot} has the name ${added.name} already`;
+    if (member.nodeId === added.nodeId) return `${nameOf(member)} already has the node id ${added.nodeId}`;
+    if (member.name === added.name) return `member ${member.memberSlot} already has the name ${added.name}`;
   }
   return null;
 }
@@ -80,7 +80,7 @@ function obstacleToAdding({ members, nextMemberSlot }: Configuration, added: Omi
 function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot): string | null {
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
-  return member.role === 'voter' ? `${nameOf(member)} is a voter already` : null;
+  return member.role === 'voter' ? `${nameOf(member)} is already a voter` : null;
 }
 
 function lackOfLearner(member: Member, around: LeaderView): string | null {
@@ -94,7 +94,7 @@ function obstacleToRemoving(now: Configuration, memberSlot: MemberSlot, around: 
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
   if (member.role === 'voter' && votersOf(now).length === 1) return `${nameOf(member)} is the last voter`;
-  return memberSlot === around.leader ? `${nameOf(member)} leads: transfer leadership first` : null;
+  return memberSlot === around.leader ? `${nameOf(member)} is the leader: transfer leadership first` : null;
 }
 
 function membersAfter({ members, nextMemberSlot }: Configuration, change: ConfigurationChange): Member[] {

@@ -44,5 +44,5 @@ export function statusOf(observed: Observed): CoreStatus {
 
 function hiddenText({ hiddenSlot, log }: Observed): string | null {
   if (hiddenSlot === null || hiddenSlot <= log.decidedUpTo) return null;
-  return `nobody can lead: a value may have been chosen in slot ${hiddenSlot} whose copies are damaged or out of reach; start the members that are away`;
+  return `no leader can be elected: a value may have been chosen in slot ${hiddenSlot} whose copies are damaged or out of reach; start the missing members`;
 }

@@ -37,7 +37,7 @@ describe('a removed member', () => {
     cluster.cut.clear();
     cluster.run(4 * ELECTION_TIMEOUT_MS);
     expect(cluster.status(goes)).toMatchObject({ role: 'follower', configuration: { configId: 2 } });
-    expect(cluster.status(goes).behind).toContain('not in the cluster any more');
+    expect(cluster.status(goes).behind).toContain('no longer in the cluster');
     expect(cluster.status(leader)).toMatchObject({ role: 'leader', leaderBallot });
     cluster.propose(leader, 'of two', 1);
     cluster.run(TICK_MS);
@@ -82,7 +82,7 @@ describe('a removed member', () => {
     const [stays, goes] = others as [number, number];
     expect(cluster.change(leader, { kind: 'remove', memberSlot: leader })).toContain('transfer leadership first');
     expect(cluster.change(goes, { kind: 'remove', memberSlot: stays })).toContain(
-      `node-${leader} (member ${leader}) leads`,
+      `node-${leader} (member ${leader}) is the leader`,
     );
     cluster.isolate(stays);
     cluster.run(ELECTION_TIMEOUT_MS);

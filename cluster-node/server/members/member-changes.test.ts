@@ -27,7 +27,7 @@ function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
   );
 }
 
-it.each(['it may still come into force', 'in other words'])('the kind decides the outcome: %s', async (reason) => {
+it.each(['it may still take effect', 'in other words'])('the kind decides the outcome: %s', async (reason) => {
   expect(await outcomeAfter({ refusal: 'leadershipLost', reason })).toEqual({ kind: 'unknown' });
   expect(await outcomeAfter({ refusal: 'unsafe', reason })).toEqual({ kind: 'refused', refusal: 'unsafe', reason });
 });

@@ -138,7 +138,7 @@ export class ReplicaCheck {
     if (own !== null) alarms.raise(own);
     for (const memberSlot of membership.slots) {
       const alarm = alarmAbout(memberSlot, logs, membership);
-      const text = `the log of ${membership.nameOf(memberSlot)} is not known to differ any more`;
+      const text = `the log of ${membership.nameOf(memberSlot)} is no longer known to differ`;
       if (alarm === null) alarms.clear({ kind: 'peerLogDiffers', memberSlot, text });
       else alarms.raise(alarm);
     }

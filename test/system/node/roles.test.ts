@@ -27,7 +27,7 @@ async function change(among: readonly TestNode[], step: ConfigurationChange): Pr
     async () => {
       const { outcome, reason } = await reconfigure(await cluster.leader(among), step);
       // An earlier try whose end was not heard may have done it.
-      const isDone = outcome === 'changed' || /is a voter already|there is no member/.test(reason);
+      const isDone = outcome === 'changed' || /is already a voter|there is no member/.test(reason);
       if (!isDone) throw new Error(`${outcome}: ${reason}`);
       return true;
     },
@@ -131,9 +131,9 @@ test('a dead voter is replaced, and when it comes back it learns that it was rem
   dead.start();
   const said = await until('the removed node to know', async () => {
     const { behind } = await dead.sample();
-    return behind?.includes('not in the cluster any more') && behind;
+    return behind?.includes('no longer in the cluster') && behind;
   });
-  expect(said).toMatch(/^member \d is not in the cluster any more, as of configuration \d$/);
+  expect(said).toMatch(/^member \d is no longer in the cluster, as of configuration \d$/);
   expect(dead.log).not.toContain('"event":"electionStarted"');
   await expect(put(dead, 'through the removed', 1000)).rejects.toThrow(/UNAVAILABLE|DEADLINE_EXCEEDED/);
   await eventuallyPut(learner, 'after the return');

@@ -18,7 +18,10 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 /** Asks whoever leads until it says yes; a refusal for want of catching up is asked again. */
-async function change(step: ConfigurationChange, mayWaitFor = /caught up|behind|connected|decided nothing|under way/) {
+async function change(
+  step: ConfigurationChange,
+  mayWaitFor = /caught up|behind|connected|decided nothing|in progress/,
+) {
   return until(`the change ${JSON.stringify(step)}`, async () => {
     const among = await running();
     const leader = await cluster.leader(among);
