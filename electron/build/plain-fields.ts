@@ -37,7 +37,7 @@ export function withPlainFields(source: string, filename: string): string {
     PrivateIdentifier: ({ start }) => offsets.add(start),
     ClassDeclaration: checkClass,
     ClassExpression: checkClass,
-    BinaryExpression: ({ left }) => left.type === 'PrivateIdentifier' && obstacles.push(left),
+    BinaryExpression: ({ left }: { left: ESTree.Node }) => left.type === 'PrivateIdentifier' && obstacles.push(left),
   }).visit(parseSync(filename, source).program);
   if (obstacles.length > 0) return source;
   return source.replaceAll('#', (hash, offset: number) => (offsets.has(offset) ? '$' : hash));
