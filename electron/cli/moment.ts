@@ -23,7 +23,8 @@ export const momentOptions = {
     about: 'restore the data as of this revision',
     parse: wholeNumber(1, Number.MAX_SAFE_INTEGER),
   },
-  '--cluster <cluster>': 'source cluster for --at or --revision; without those options, same as --into',
+  '--cluster <cluster>':
+    'with --at or --revision, the cluster whose backups are read; otherwise, the cluster to restore into',
 };
 type MomentValues = Values<typeof momentOptions>;
 

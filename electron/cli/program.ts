@@ -81,7 +81,7 @@ const commands = [
 
 export function createProgram(version: string, output: OutputConfiguration): Command {
   const program = new Command('synod')
-    .description('Provision, operate, break and explain real Paxos clusters over SSH')
+    .description('Provision, operate, test and troubleshoot etcd-compatible Paxos clusters over SSH')
     .version(version)
     .option('--state <dir>', "state directory (default: SYNOD_STATE, or this system's standard location)")
     .option('--json', 'print one JSON object on stdout')

@@ -64,6 +64,13 @@ export const authCommands = [
       '--role <role>': repeated('role to grant to the user'),
       ...options,
     },
+    prepare({ user }) {
+      // Names such as "system:apiserver" are valid, so etcdctl's NAME:PASSWORD cannot be refused.
+      if (user.includes(':'))
+        note(
+          'warning: unlike in etcdctl, the text after ":" is part of the user name. To set a password: synod auth user add NAME --password-stdin',
+        );
+    },
     run: ({ user, role: roles = [], passwordStdin: hasPassword = false, ...given }, client) =>
       changeAccess(given, client, { kind: 'userAdd', user, hasPassword, roles }),
   }),

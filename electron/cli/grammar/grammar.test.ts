@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { createProgram } from '../program.ts';
+import { counterparts } from './counterparts.ts';
 import { examples } from './overview.ts';
 import { pathOf, respell } from './spellings.ts';
 import { suggestionFor } from './suggestions.ts';
@@ -67,6 +68,10 @@ it.each([
   ['--state ls nodes --json ls', '--state ls --json status'],
   ['backup create --to f', 'cluster backup --to f'],
   ['help backup restore', 'help cluster restore'],
+  ['logs node-1 --tail=20', 'node log node-1 --lines=20'],
+  ['alerts silence --duration 1h --reason --ttl', 'alert silence --for 1h --why --ttl'],
+  ['clients limit a --for 1h', 'clients limit a --ttl 1h'],
+  ['cluster apply -f a --state -f', 'cluster apply --file a --state -f'],
   ['user rm rm', 'auth user delete rm'],
   ['kv undo --since 5m --why --since -- --since', 'kv undo --to 5m --why --since -- --since'],
 ])('reads "%s" as "%s"', (typed, meant) => expect(respelled(typed)).toBe(meant));
@@ -76,11 +81,52 @@ it.each([
   ['get hosts', 'host list'],
   ['delete cluster c', 'cluster destroy'],
   ['delete backup b', 'backup'],
+  ['member list -w table', 'status'],
+  ['describe member node-1', 'status'],
+  ['member remove node-1', 'cluster remove-node'],
+  ['snapshot restore f', 'cluster restore'],
+  ['get certificates', 'auth certificates'],
+  ['renew certs', 'cluster rotate-certificates'],
+  ['upgrade plan', 'cluster plan'],
+  ['del cluster', 'kv del KEY'],
+  ['top nodes', 'host health'],
+  ['top clients', 'clients'],
+  ['chaos list', 'drill list'],
+  ['partition heal', 'fault heal'],
   ['endpoint health', 'status'],
   ['snapshot save f', 'cluster backup --to FILE'],
 ])('answers "%s" with "%s"', (typed, meant) => expect(suggested(typed)).toContain(`mean synod ${meant}?`));
 
-it('never suggests the command of another group', () => {
+it.each([
+  ['lease grant 60', 'etcdctl lease grant'],
+  ['get a --prefix', 'synod kv list PREFIX'],
+  ['del a --prefix', 'etcdctl del PREFIX --prefix'],
+  ['kv del a --prefix', 'etcdctl del PREFIX --prefix'],
+  ['host list -o json', '--json'],
+  ['--endpoints=a get b', '--cluster'],
+])('advises on "%s" with "%s"', (typed, advice) => expect(suggested(typed)).toContain(advice));
+
+it.each(['kv put a -- -o', 'kv put a b --why -w', 'kv find --prefix a', 'status --state -o', 'status -w --help'])(
+  'does not object to "%s"',
+  (line) => expect(suggested(line)).toBeNull(),
+);
+
+it('suggests each counterpart for all of its phrases, and the counterpart parses', async () => {
+  for (const [line, phrases] of Object.entries(counterparts)) {
+    for (const [objects = '', verbs = ''] of phrases.map((phrase) => phrase.split(' ')))
+      for (const typed of objects.split('|').flatMap((one) => verbs.split('|').map((verb) => `${one} ${verb}`.trim())))
+        expect.soft(suggested(typed) ?? '', typed).toContain(`mean synod ${line}?`);
+    if (line !== '--version')
+      await parse(
+        line
+          .replace(/\b(N|ID)\b/, '1')
+          .replace('SIZE', '1GiB')
+          .replace('KIND', 'kill'),
+      );
+  }
+});
+
+it('suggests the command of another group only if it does the same job', () => {
   const verbs = new Set(allOf(program).map((one) => one.name()));
   const strays = program.commands.flatMap((group) =>
     [...verbs]
@@ -91,7 +137,14 @@ it('never suggests the command of another group', () => {
           ?.some((one) => one !== `synod ${group.name()}`),
       ),
   );
-  expect(strays).toEqual(['cluster failover']);
+  expect(strays).toEqual([
+    'cluster failover',
+    'node health',
+    'node failover',
+    'backup run',
+    'lease add',
+    'lease create',
+  ]);
 });
 
 it('lists every command under a job, and has examples that parse', async () => {

@@ -24,6 +24,16 @@ const verbs: readonly (readonly [typed: string[], meant: string[]])[] = [
   [['config'], ['configure']],
 ];
 
+/** A flag that a command does not have means the flag in the same row that it has. */
+const synonymousOptions = [
+  ['--lines', '--tail'],
+  ['--count', '--limit'],
+  ['--for', '--ttl', '--duration'],
+  ['--why', '--reason', '--comment'],
+  ['--revision', '--rev'],
+  ['--file', '--filename', '-f'],
+];
+
 /** Commands that are in another place than people expect, and take the arguments that people expect. */
 const moved = new Map(
   Object.entries({
@@ -98,13 +108,25 @@ export function respell(program: Command, typed: readonly string[]): Respelled {
   return { words: [...globals, ...pathOf(command), ...(isUnknown ? [] : cluster), ...tail], command, rest };
 }
 
-/** `kv undo` has only `--to`: going back to a time undoes the changes since then. */
-function respellOptions({ options }: Command, words: readonly string[]): string[] {
-  const times = ['--from', '--to'].filter((flag) => options.some(({ flags }) => flags === `${flag} <time>`));
-  const end = words.includes('--') ? words.indexOf('--') : words.length;
-  return words.map((word, at) => {
-    const isValue = options.some(({ long, required }) => required && long === words[at - 1]);
-    if (isValue || at >= end) return word;
-    return word.replace(/^--(since|until)(?==|$)/, (flag) => times[flag === '--since' ? 0 : 1] ?? flag);
-  });
+/** Whether the word at this position is a flag that the command does not have. Values of options are not flags. */
+export function isUnknownOption(command: Command, words: readonly string[], at: number): boolean {
+  const [flag = ''] = words[at]?.split('=') ?? [];
+  if (!flag.startsWith('-') || words.slice(0, at + 1).includes('--')) return false;
+  const isKnown = command.options.some(({ long, required }) => long === flag || (required && long === words[at - 1]));
+  return !isKnown && (command.parent === null || isUnknownOption(command.parent, words, at));
+}
+
+function respellOptions(command: Command, words: readonly string[]): string[] {
+  // `kv undo` has only `--to`: going back to a time undoes the changes since then.
+  const times = ['--from', '--to'].filter((flag) => command.options.some(({ flags }) => flags === `${flag} <time>`));
+  const meant = (flag: string) =>
+    times[['--since', '--until'].indexOf(flag)] ??
+    synonymousOptions
+      .find((flags) => flags.includes(flag))
+      ?.find((other) => command.options.some(({ long }) => long === other)) ??
+    flag;
+  const respelled = [...words];
+  for (const [at, word] of words.entries())
+    if (isUnknownOption(command, respelled, at)) respelled[at] = word.replace(/^[^=]+/, meant);
+  return respelled;
 }

@@ -43,7 +43,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Restore in place"
               verb="Restore"
               danger
-              said="Replaces the data with the contents of a backup. Clients keep their endpoints and files, and you can roll back."
+              said="Replaces the data with the contents of a backup. Clients keep their endpoints and certificates, and you can roll back."
               testId="backup-restore"
               onClick={() => openClusterDialog('restoreInPlace', clusterId)}
             />

@@ -197,5 +197,5 @@ function outcomeOf(rollout: Rollout, source: Source): string {
   const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = counted(rollout.hosts.length, 'node');
-  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The previous data is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and certificates. The previous data is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
 }
