@@ -11,16 +11,16 @@ const keys = Array.from({ length: 5000 }, (_, at) => ({ key: `k${at}`, value: 's
 const text = JSON.stringify({ format: 'synod-keys', keys, version: 1 }, null, 2);
 
 it.each([
-  ['"k4000",', '"k4000"', 'not valid JSON at line 16006. Look'],
-  ['"k4000",', '"k4000,', 'not valid JSON at line 16005. Look'],
-  ['"k4000",', '"k4000", // secret', 'not valid JSON at line 16005. Look'],
-  ['"k4000"', '"k\\q"', 'not valid JSON at line 16005. Look'],
+  ['"k4000",', '"k4000"', 'not valid JSON at line 16006. Check'],
+  ['"k4000",', '"k4000,', 'not valid JSON at line 16005. Check'],
+  ['"k4000",', '"k4000", // secret', 'not valid JSON at line 16005. Check'],
+  ['"k4000"', '"k\\q"', 'not valid JSON at line 16005. Check'],
   ['"k4000"', '['.repeat(200), 'at line 16005. The value there is too large or too deeply nested'],
   ['"k4000"', '4000', 'Entry 4001 of "keys", on line 16007, is not valid'],
   ['"k4000"', '"\\\\x6b7"', 'The key k7 appears twice in the file'],
   ['"version": 1', '"version": 2', 'not a key export'],
   ['"version": 1', '"version": 1, "keys": []', 'not a key export'],
-  ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Look'],
+  ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Check'],
 ])('refuses a file that has %s replaced (%#)', async (right, wrong, message) => {
   const validating = validateKeyFile(sourceOf(text.replace(right, wrong).replaceAll('\n', '\r\n')));
   await expect(validating).rejects.toThrow(message);

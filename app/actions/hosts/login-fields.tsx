@@ -53,7 +53,7 @@ export function LoginFields({
       {form.auth === 'key' && (
         <TextField
           className="col-span-6"
-          label="Path of the private key"
+          label="Path to the private key"
           placeholder="~/.ssh/id_ed25519"
           hint="on the computer where Synod runs"
           problem={keyProblem}

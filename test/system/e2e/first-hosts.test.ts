@@ -51,7 +51,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       for (const [label, text] of Object.entries({ Name: 'db-1', Address: address, Port: String(port), User: user }))
         await page.getByLabel(label, { exact: true }).fill(text);
       await page.getByLabel('Log in with').selectOption('key');
-      const path = page.getByLabel('Path of the private key');
+      const path = page.getByLabel('Path to the private key');
       await path.fill(`${consoles.lab.clientKeyPath}x`);
       await press('Connect');
       await here.shown(here.dialog, /cannot be used.*the host was not contacted/);

@@ -57,7 +57,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await page.getByLabel('Port', { exact: true }).fill(String(port));
     await page.getByLabel('User').fill(user);
     await page.getByLabel('Log in with').selectOption('key');
-    await page.getByLabel('Path of the private key').fill(locked);
+    await page.getByLabel('Path to the private key').fill(locked);
     await here.button('Connect').click();
     await page.getByRole('button', { name: /trust this key/ }).click();
 

@@ -228,7 +228,7 @@ describe('faults', () => {
     expect(failure).toMatchObject({
       kind: 'notInjected',
       host: 'host-2',
-      nextStep: expect.stringMatching(/^Apply the plan/) as string,
+      nextStep: expect.stringMatching(/^Apply the cluster's plan/) as string,
     });
   });
 

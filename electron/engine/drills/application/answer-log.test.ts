@@ -76,7 +76,7 @@ it('counts an attempt that still hangs, for the abort and in the report', async 
 });
 
 it.each([
-  ['run: x', 'needs a "name"'],
+  ['run: x', 'needs a single-line "name"'],
   ['name: first, run: x', 'two probes are called'],
   ['name: b', 'exactly one of'],
   ['name: b, run: x, tcp: "a:1"', 'exactly one of'],

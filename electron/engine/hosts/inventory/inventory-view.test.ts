@@ -82,7 +82,7 @@ it.for([
   ['ansible_host: ops:hunter2@db1', 'ansible_host is not a valid address'],
   ['ansible_host: $(hunter2)', 'ansible_host is not a valid address'],
   ['ansible_host: -hunter2', 'ansible_host is not a valid address'],
-  ['ansible_host: 192.0.2.010', 'write 192.0.2.10 instead'],
+  ['ansible_host: 192.0.2.010', 'use 192.0.2.10 instead'],
   ['ansible_port: hunter2', 'not a valid port from 1 to 65535'],
   ['ansible_port: 65536', 'not a valid port from 1 to 65535'],
   ['ansible_user: ops;hunter2', 'not a valid user name'],

@@ -57,7 +57,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     );
     expect(addressFindings({ address: 'db1' }, { ownAddress: own })[0]).toMatchObject({
       refusal: 'wrongAddress',
-      found: expect.stringContaining('db1 is 127.0.1.1 (line 2 of /etc/hosts)'),
+      found: expect.stringContaining('db1 resolves to 127.0.1.1 (line 2 of /etc/hosts)'),
       nextStep: expect.stringContaining('Map db1 to 192.0.2.11'),
     });
   });
