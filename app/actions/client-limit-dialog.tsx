@@ -59,7 +59,7 @@ export function ClientLimitDialog({ action }: { action: Extract<Action, { kind: 
         <TextField
           label="Requests per second"
           inputMode="numeric"
-          hint="The total across all nodes. 0 blocks the client."
+          hint="The limit applies to the total across all nodes. 0 blocks the client."
           problem={rate === undefined ? `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.` : null}
           {...rateField}
         />

@@ -78,7 +78,7 @@ function StopButton({ operationId }: { operationId: string }) {
       needsEngine
       size="sm"
       disabled={isAsked}
-      title="Stops at a point from which the operation can continue"
+      title="Stops the operation at a point from which it can be resumed"
       onClick={() => stop.mutate({ operationId })}
     >
       {isAsked ? 'Stopping…' : 'Stop'}

@@ -103,7 +103,8 @@ function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }
   if (resolutionMs <= 1000 || toUnixMs - fromUnixMs > FEW_SAMPLES * resolutionMs) return null;
   return (
     <p className="px-3.5 pb-1 text-xs text-dim">
-      For data this old, the history has one sample per {formatDuration(resolutionMs)}. Zoom out to see more samples.
+      For a period this far back, the history keeps only one sample per {formatDuration(resolutionMs)}. Zoom out to see
+      more samples.
     </p>
   );
 }

@@ -21,7 +21,9 @@ export function ConnectionNotice() {
       <Unplug aria-hidden className="size-4 shrink-0 text-bad" />
       <p>
         <b className="font-semibold">
-          {link.state === 'silent' ? 'The engine does not respond.' : 'The connection to the engine is lost.'}
+          {link.state === 'silent'
+            ? 'The Synod engine does not respond.'
+            : 'The connection to the Synod engine is lost.'}
         </b>{' '}
         <span className="text-dim">
           {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}

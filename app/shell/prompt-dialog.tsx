@@ -127,8 +127,8 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
             label="Save it in this computer's keyring"
             hint={
               prompt.canKeep
-                ? 'Otherwise it is forgotten when the engine stops.'
-                : 'No keyring is available, so it is forgotten when the engine stops.'
+                ? 'If you do not save the secret, it is kept only until Synod exits.'
+                : 'No keyring is available, so the secret is kept only until Synod exits.'
             }
             disabled={!prompt.canKeep}
             checked={keep}

@@ -41,7 +41,7 @@ export function Button({
       type={type}
       className={cn(looks({ look, size }), className)}
       disabled={disabled === true || cut}
-      {...(cut && { title: 'The engine does not respond.' })}
+      {...(cut && { title: 'The Synod engine does not respond.' })}
       {...rest}
     />
   );

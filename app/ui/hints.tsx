@@ -34,7 +34,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   replaceWithOtherPorts: MEMBERS,
   moveNode: MEMBERS,
   startNode: ['Nodes are started with “Actions” under', 'nodes'],
-  unwatchPorts: ['To stop monitoring paths that are closed on purpose, go to', 'nodes'],
+  unwatchPorts: ['To stop monitoring network paths that are blocked on purpose, go to', 'nodes'],
   endMaintenance: ['“End maintenance” is on', 'host'],
   checkHosts: ['“Check hosts” is under', 'fleet'],
   forgetHost: ['“Remove from the fleet” is on', 'hostSetup'],

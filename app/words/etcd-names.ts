@@ -1,6 +1,6 @@
 /** Tooltips for the terms of Paxos. */
 export const etcdNames = {
-  ballot: 'The number under which a leader was elected. In etcd: term.',
+  ballot: 'The number of the election that the leader won. In etcd: term.',
   slot: 'A position in the log. In etcd: index.',
   chosen: 'A majority has accepted every slot up to this one. In etcd: commit index.',
 };

@@ -19,7 +19,7 @@ const problems: Partial<Record<Failure['kind'], LoginProblem>> = {
   },
   noSshClient: {
     word: 'ssh missing',
-    sentence: "The host needs this computer's ssh, which cannot be used.",
+    sentence: "Connecting to this host requires this computer's ssh program, which cannot be used.",
     takesSecret: false,
   },
 };

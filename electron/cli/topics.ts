@@ -14,13 +14,13 @@ terminal, answer yes or no, or type the name of the object to be deleted.
 
 In a script, pass --yes, or --confirm NAME if the command supports it. Otherwise nothing
 is changed, and the exit code is 2. Exceptions:
-  "node stop", "node kill", restarts, failovers and partitions run anyway, with a warning.
+  "node stop", "node kill", restarts, failovers and partitions warn, but run without --yes.
   Membership changes require --yes, even if you pass --confirm.
-  A cluster file that deletes nodes requires --confirm with their names.
+  A cluster file that deletes nodes requires --confirm with the names of those nodes.
   Shell commands in a drill file require --allow-commands.`,
 
   environment: `SYNOD_STATE      the state directory, unless --state is specified
-SYNOD_LOG        log level of the engine: debug, info, warn or error; logs are
+SYNOD_LOG        log level of Synod itself: debug, info, warn or error; logs are
                  JSON lines on stderr
 SYNOD_BROWSER    the browser for the console's window
 NO_COLOR         disables colours

@@ -78,7 +78,7 @@ export const settingNames = clusterSettingsSchema.keyof().options;
 export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   autoCompaction: {
     label: 'Automatic compaction',
-    meaning: 'how much history is kept',
+    meaning: 'how much key history automatic compaction keeps',
     forms: 'periodic:1h (1s to 365d), revision:10000, or off',
     read: (text) => {
       if (text === 'off') return null;
@@ -125,7 +125,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   maxTxnOps: {
     label: 'Largest transaction',
-    meaning: 'maximum number of comparisons or operations in each list of a transaction',
+    meaning: 'maximum number of entries in each of the compare, success and failure lists of a transaction',
     forms: 'a number from 128 to 65536',
     read: (text) => unlessDefault(readCount(text), DEFAULT_TXN_OPS),
     show: ({ maxTxnOps = DEFAULT_TXN_OPS }) => String(maxTxnOps),
@@ -157,7 +157,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   recordChanges: {
     label: 'Record changes',
-    meaning: "records each change's time and author, and archives the log to the backup destination",
+    meaning: 'whether to record the time and author of each key change, and archive the log to the backup destination',
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
@@ -165,7 +165,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'preferred site for the leader, used whenever it is safe',
+    meaning: 'site to which leadership is transferred whenever a transfer is safe',
     forms: "a value of the hosts' site label, or off",
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,

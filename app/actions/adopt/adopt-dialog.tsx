@@ -32,7 +32,7 @@ export function AdoptDialog(props: {
       onClose={props.onClose}
       size="lg"
       title="Adopt a cluster"
-      description="The cluster's hosts keep a signed record of it. Neither searching nor adopting changes anything on a host."
+      description="Adopting lets this console manage an existing cluster, using the signed cluster record on its hosts. Neither searching nor adopting changes anything on a host."
       verb="Adopt this record"
       testId="adopt-run"
       order={hostIds.length === 0 ? null : order}
@@ -59,8 +59,8 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       </p>
       {added.length > 0 && (
         <p>
-          Added to the fleet: {added.join(', ')}. Confirm their host keys there, then adopt the cluster again to get
-          their certificates.
+          Added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen, then adopt the cluster
+          again to fetch the certificates from these hosts.
         </p>
       )}
       {!adopted.hasKey && (
@@ -97,7 +97,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
     <div className="grid gap-3">
       <fieldset disabled={props.isFixed}>
         <legend className="mb-1 text-xs font-medium text-dim">
-          Hosts to search. One host with a node is enough; its record lists the other hosts.
+          Hosts to search. One host of the cluster is enough, because it stores a list of the other hosts.
         </legend>
         <div className="max-h-56 overflow-y-auto rounded-lg border border-line">
           {hosts.map((host) => (
@@ -131,7 +131,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
         <TextField
           label="CA fingerprint"
           placeholder="SHA256:…"
-          hint="The other console shows it when it exports keys. If you leave this empty, Synod trusts the fingerprint that the hosts report."
+          hint="The other console shows this fingerprint when it exports the CA key. If you leave this empty, Synod trusts the fingerprint that the hosts report."
           value={fields.authority}
           onChange={(event) => onChange({ ...fields, authority: event.target.value })}
         />
@@ -183,7 +183,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="CA key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: until you import it, you can only monitor, restart, fail over and destroy'}
+            : 'not on this console: until you import the key, you can only monitor, restart, fail over and destroy'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

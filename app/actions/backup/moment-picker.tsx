@@ -101,13 +101,13 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
-            No periods found. Log archiving works only while changes are recorded.
+            No periods found. The log is archived only while the “Record changes” setting is on.
           </li>
         )}
       </ul>
       {unknown.map(({ place, reason }) => (
         <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
-          Unknown for {place}: {reason}.
+          Could not check {place}: {reason}.
         </p>
       ))}
     </div>

@@ -46,7 +46,7 @@ export function IdentityField({ value, onChange }: { value: string; onChange: (i
     <TextField
       label="Secret key (age)"
       type="password"
-      hint="The key starts with AGE-SECRET-KEY-. It is not stored or sent to any host."
+      hint="The key starts with AGE-SECRET-KEY-. Synod does not store the key or send it to any host."
       value={value}
       onChange={(event) => onChange(event.target.value)}
     />

@@ -31,7 +31,7 @@ export function HostAnswer({ host }: { host: HostView }) {
             {offeredKey.jumpHost === undefined ? host.name : `the jump host ${offeredKey.jumpHost}`}
           </h3>
           <p className="mt-1 text-dim">
-            This key is new. Compare it with the output of this command on the host:{' '}
+            This host key is not known yet. Compare its fingerprint with the output of this command on the host:{' '}
             <code className="block font-mono text-xs">ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code>
           </p>
           <p className="my-2.5 rounded-md bg-bg px-3 py-2 font-mono text-xs break-all" data-testid="fingerprint">
@@ -61,9 +61,7 @@ export function HostAnswer({ host }: { host: HostView }) {
             <KeyRound aria-hidden className="size-4 text-warn" />
             {why?.kind === 'passphraseNeeded' ? why.message : `The host refused the login as ${host.user}`}
           </h3>
-          <p className="mt-1 mb-2.5 text-dim">
-            The engine keeps a password or passphrase only in memory, until it stops.
-          </p>
+          <p className="mt-1 mb-2.5 text-dim">The password or passphrase is kept only in memory, until Synod exits.</p>
           <div className="flex items-end gap-2">
             <TextField
               label="Password or passphrase"

@@ -7,7 +7,7 @@ export function LabelsField({ text, onChange }: { text: string; onChange: (text:
     <TextField
       label="Labels"
       placeholder="site=a rack=r1"
-      hint="Optional. Hosts with the same label can fail together."
+      hint="Optional. Labels identify hosts that could fail together, such as hosts in one rack."
       problem={typeof labels === 'string' ? labels : null}
       value={text}
       onChange={(event) => onChange(event.target.value)}

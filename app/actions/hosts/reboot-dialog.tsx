@@ -41,9 +41,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
-        Synod waits until it is safe, runs the command, reboots the host with everything on it, and waits until its
-        nodes have caught up. It stops at the first failure. To continue from that point, start the reboot again with
-        the same hosts and command.
+        Synod waits until a host can safely go down, runs your command, reboots the whole machine, and waits until the
+        host's nodes have caught up. The operation stops at the first failure. To resume after a failure, start the
+        reboot again with the same hosts and command.
       </p>
       {children}
       {hasOwn && (
@@ -57,11 +57,15 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       />
       <div className="grid grid-cols-2 gap-3">
         <TextField label="Maintenance time per host" hint="also the timeout for the command" {...turn.field} />
-        <TextField label="Maximum wait" hint="for the maintenance lock, the boot and the nodes" {...wait.field} />
+        <TextField
+          label="Maximum wait"
+          hint="for the maintenance lock, for the host to boot, and for its nodes to catch up"
+          {...wait.field}
+        />
       </div>
       <CheckField
         label="Allow a degraded cluster"
-        hint="Continues while another node is down, if a quorum remains."
+        hint="Reboots a host even if another node is down, as long as a quorum remains."
         checked={allowsDegraded}
         onChange={setAllowsDegraded}
       />

@@ -45,7 +45,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       {bringsNode(kind) && free.length === 0 && (
         <p className="rounded-lg border border-line bg-bg px-3 py-2.5 text-dim">
           {kind === 'replace' && fields.nodeId === ''
-            ? 'Every host in the fleet already has a node of this cluster. Select the node to replace it on its own host.'
+            ? 'Every host in the fleet already has a node of this cluster. You can still select a node and replace it on the same host.'
             : 'Every host in the fleet already has a node of this cluster. Add a host first.'}
         </p>
       )}

@@ -32,7 +32,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
       onClose={() => requested.set(null)}
       size="lg"
       title={`Recover ${name}`}
-      description="Use this when a majority of the nodes is permanently lost. If those nodes can be brought back, do that instead."
+      description="Use recovery when a majority of the nodes is permanently lost. If you can bring the lost nodes back, do that instead."
       verb="Recover"
       look="dangerSolid"
       confirm={{ name }}

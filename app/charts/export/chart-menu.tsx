@@ -60,7 +60,7 @@ function ChartTable({ chart, onClose }: { chart: ChartData | null; onClose: () =
       onClose={onClose}
       size="lg"
       title={shown?.title ?? ''}
-      description="Values from when you opened this table, newest first."
+      description="The chart's values at the time you opened this table, newest first."
     >
       {shown !== null && <Table chart={shown} />}
     </Dialog>

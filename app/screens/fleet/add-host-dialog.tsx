@@ -61,7 +61,7 @@ export function AddHostDialog(props: {
       onClose={isEditing ? () => cancel.mutate() : props.onClose}
       closeLabel={isEditing ? 'Cancel' : isAdded ? 'Done' : 'Finish later'}
       title="Add a host"
-      description="Synod only logs in and reads. It changes nothing on the host."
+      description="Synod only logs in and reads system information. Nothing is changed on the host."
       verb="Connect"
       runsOnEnter
       formButton={

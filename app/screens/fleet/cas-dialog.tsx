@@ -40,7 +40,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           setFiles([]);
         }}
         title={`Remove ${removed}`}
-        description="Clusters that use this CA keep their copy."
+        description="Clusters that use this CA keep their own copy of it."
         verb="Remove"
         look="danger"
         confirm={{ name: removed, that: 'its key will be deleted' }}
@@ -106,7 +106,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <CertificateFilesField
             multiple
             label="Files"
-            hint="The CA's certificate, its chain up to the root, and its key unless you saved a request. PEM, DER, PKCS #7 or Vault's JSON, in any order."
+            hint="Select the CA's certificate, its chain up to the root, and its private key, in any order. Omit the key if you created the signing request here. The files can be PEM, DER, PKCS #7 or Vault's JSON."
             onChange={setFiles}
           />
           <TextField

@@ -51,8 +51,8 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
         <Server aria-hidden className="size-7 text-dim" strokeWidth={1.6} />
         <h2 className="text-lg font-semibold">Use your own hosts</h2>
         <p className="text-dim">
-          Use any Linux machines that you can reach over SSH. Synod checks them, shows a plan, and changes nothing
-          before you apply it.
+          Use any Linux machines that you can reach over SSH. Synod checks them, shows a plan, and changes nothing until
+          you apply the plan.
         </p>
         <ul className="grid gap-1 text-xs text-faint">
           <li>You confirm each host key. A changed key is refused.</li>

@@ -57,11 +57,11 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
     >
       <p>
-        The nodes on this host transfer leadership and keep running. The host may then go down without an incident or
-        alert. An outage is still reported.
+        The nodes on this host transfer leadership and keep running. The host may then go down without triggering an
+        incident or alert. A cluster outage is still reported.
       </p>
       <p className="text-dim">
-        This is refused if a cluster would lose its quorum, or has another host in maintenance.
+        Maintenance is refused if a cluster would lose its quorum, or has another host in maintenance.
       </p>
       <TextField
         label="Duration"
@@ -84,12 +84,10 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       preview={stepsPreview}
       run={(order) => calls.maintenance.exit.call(order)}
     >
-      <p>
-        Synod waits up to a minute for the host's nodes to catch up. Then another host may take the maintenance lock.
-      </p>
+      <p>Synod waits up to a minute for the host's nodes to catch up. Another host can then enter maintenance.</p>
       <CheckField
         label="Force maintenance to end"
-        hint="Does not wait. A node that has not recovered is then reported."
+        hint="Does not wait for the nodes to catch up. A node that has not recovered is then reported as a problem."
         checked={isForced}
         onChange={setIsForced}
       />

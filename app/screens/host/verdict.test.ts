@@ -58,7 +58,7 @@ describe('the summary of a host', () => {
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };
     expect(saidOf({ host: { name: 'db-1', reachability: reachable, sampledAtUnixMs: null, lastKnown } })).toMatch(
-      /^unknown: .*its agent sends no data/,
+      /^unknown: .*its monitoring agent sends no data/,
     );
     expect(saidOf({ host: { name: 'db-1', reachability: gone, sampledAtUnixMs: null, lastKnown } })).toMatch(
       /^unknown: .*been unreachable for 60 s\. Last response at /,

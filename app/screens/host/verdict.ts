@@ -24,13 +24,13 @@ export interface Known {
 }
 
 export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): HostVerdict {
-  if (!engineReached) return unknown(`The engine does not respond.${lastHeard(host)}`);
+  if (!engineReached) return unknown(`The Synod engine does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
     return { level: 'unknown', answer: 'No node yet.', why: 'Synod monitors the health of a host once it has a node.' };
   if (state !== 'reachable') return unreached(host, nowUnixMs);
   if (health === null || health.level === 'unknown' || host.lastKnown !== null)
-    return unknown(`${host.name} responds, but its agent sends no data.${lastHeard(host)}`);
+    return unknown(`${host.name} responds, but its monitoring agent sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
   if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: untold(health) };
   const more = others.length === 0 ? '' : ` And ${plural(others.length, 'more finding')}.`;
@@ -43,8 +43,8 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
 
 const asked: Partial<Record<HostView['reachability']['state'], string>> = {
   connecting: 'Synod is connecting.',
-  hostKeyUnknown: 'Its host key is not confirmed yet.',
-  hostKeyChanged: 'Its host key has changed. It may be a different machine.',
+  hostKeyUnknown: 'The SSH host key is not confirmed yet.',
+  hostKeyChanged: 'The SSH host key has changed. The host may be a different machine.',
 };
 
 function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
@@ -52,7 +52,7 @@ function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
   const known = state === 'authFailed' ? loginProblemOf(failure).sentence : asked[state];
   if (known !== undefined) return { ...unknown(known), level: state === 'hostKeyChanged' ? 'bad' : 'unknown' };
   const since = formatDuration(Math.max(1000, roughly(nowUnixMs - sinceUnixMs)));
-  return unknown(`It has been unreachable for ${since}. ${failure?.message ?? ''}`.trim() + lastHeard(host));
+  return unknown(`The host has been unreachable for ${since}. ${failure?.message ?? ''}`.trim() + lastHeard(host));
 }
 
 function lastHeard({ sampledAtUnixMs, lastKnown }: Known['host']): string {

@@ -65,12 +65,13 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           )}
         >
           <p className="text-dim">
-            The bundle contains metrics, flight records, logs, actions, notes, the plan, configurations and a report on
-            each data directory. Private keys, tokens, passwords and stored values are excluded.
+            The bundle contains metrics, flight records (each node's own event history), logs, actions, notes, the plan,
+            configurations and a report on each data directory. Private keys, tokens, passwords and stored values are
+            excluded.
           </p>
           <CheckField
             label="Include key names"
-            hint="Keys that operators changed through Synod, and the prefixes that clients used."
+            hint="Includes the names of keys that operators changed through Synod, and the key prefixes that clients used."
             checked={keyNames}
             onChange={setKeyNames}
           />

@@ -54,7 +54,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
         onClose={() => setAsked(null)}
         size="xl"
         title="Create a drill"
-        description="The drill imitates the causes found in this period. The simulator runs it with other settings; no host is affected."
+        description="The drill is a chaos test that imitates the failures found in this period. The simulator runs the drill with different cluster settings; no host is affected."
         buttons={[
           text !== null && {
             label: 'Save as a file',
@@ -68,7 +68,9 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
           {isFetching && <Busy>Reading the flight records…</Busy>}
           {data && (
             <>
-              {text === null && <p className="font-semibold">This period has no cause that a drill can imitate.</p>}
+              {text === null && (
+                <p className="font-semibold">No failure that a drill can imitate was found in this period.</p>
+              )}
               <p>{data.sentence}</p>
               <Missing texts={caveatsOf(data)} />
             </>

@@ -74,8 +74,8 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
       </header>
       {cluster === undefined && (
         <p className="text-dim">
-          {props.clusterId === undefined ? 'There is no cluster yet.' : 'That cluster is not in this fleet.'} A bundle
-          from another console can be dropped on this window.
+          {props.clusterId === undefined ? 'There is no cluster yet.' : 'That cluster is not in this fleet.'} To open a
+          diagnostic bundle from another console, drop the file on this window.
         </p>
       )}
       {cluster &&

@@ -28,7 +28,7 @@ export function SettingsScreen() {
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
       <header>
         <h1 className="text-xl font-semibold">Settings</h1>
-        <p className="text-dim">Settings of this console. They do not affect clusters.</p>
+        <p className="text-dim">These settings apply only to this console and do not affect clusters.</p>
       </header>
       <Card title="Appearance">
         <Setting name="Theme">
@@ -78,7 +78,7 @@ function ThisConsole() {
     text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
   return (
     <Card title="This console" testId="about">
-      <Setting name="Version" hint="The nodes and agents that it installs have the same version.">
+      <Setting name="Version" hint="The nodes and agents that this console installs have the same version.">
         {said(last?.engineVersion)}
       </Setting>
       <Setting
@@ -100,9 +100,11 @@ function ThisConsole() {
 }
 
 const hints: Record<Permission, string> = {
-  default: 'Notifies you when an incident starts and ends. Switching it on asks for permission.',
+  default:
+    'Notifies you when an incident starts and ends. You are asked for permission when you turn notifications on.',
   granted: 'Notifies you when an incident starts and ends, while the console is open.',
-  denied: 'The browser or system blocks notifications. Allow them there for this address, then switch this on.',
+  denied:
+    'The browser or system blocks notifications. Allow notifications for this address in the browser or system settings, then turn this setting on.',
   absent: 'This browser does not support notifications.',
 };
 
@@ -139,10 +141,14 @@ const fields = [
   [
     'lastsSeconds',
     'Shortest incident, s',
-    'An incident opens once a problem has lasted this long, and closes this long after it ends.',
+    'An incident opens once a problem has lasted this long, and closes once the problem has been gone for the same time.',
   ],
-  ['slowFactor', 'Slow commits, multiple of usual latency', 'Compares the 99th percentile with its ten-minute median.'],
-  ['slowFloorMs', 'Slow commits, minimum ms', 'Faster commits are never an incident.'],
+  [
+    'slowFactor',
+    'Slow commits, multiple of usual latency',
+    'The p99 commit latency is compared with its median over ten minutes.',
+  ],
+  ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;
 
 const { minValue, maxValue } = thresholdsSchema.shape.slowFactor.unwrap();

@@ -25,7 +25,8 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 
 export const adoptCommands = [
   command('cluster adopt', {
-    about: "start managing an existing cluster, or pick up another console's changes, from the record on its hosts",
+    about:
+      "start managing an existing cluster, or pick up another console's changes, by reading the cluster description stored on the hosts",
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',

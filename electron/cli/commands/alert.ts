@@ -77,7 +77,7 @@ are recognised by their URLs. Other webhooks receive Alertmanager's payload, wit
     },
   }),
   command('alert test <cluster> [receiver]', {
-    about: 'send a test alert from each node; exit with code 1 if any is not accepted',
+    about: 'send a test alert from each node; exit with code 1 if any test alert is not accepted',
     async run({ receiver = null, ...given }, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const tested = await waitingFor('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
@@ -104,11 +104,11 @@ are recognised by their URLs. Other webhooks receive Alertmanager's payload, wit
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
       '--host <host>':
-        'silence only alerts about this host, its node and the reduced fault tolerance; outages are still reported',
+        'silence only alerts about this host and its node, including the resulting loss of fault tolerance; cluster outages are still reported',
       ...whyOption,
     },
     notes: `
-Problems that remain when the silence expires are reported then. Heartbeats and notifications
+When the silence expires, any remaining problems are reported. Heartbeats and notifications
 of resolved alerts are still sent during a silence.`,
     prepare(given) {
       if (given.for === undefined && !given.end) throw new UsageError('specify --for DURATION, or --end');

@@ -36,7 +36,7 @@ import { knownByOption } from './data.ts';
 
 export const generationOption = {
   '--generation <number>': {
-    about: 'use this earlier generation of the data, as listed by "synod cluster set-aside"',
+    about: 'use the data from before a restore or recovery; generation numbers are listed by "synod cluster set-aside"',
     parse: wholeNumber(1, 1_000_000),
   },
 };
@@ -134,11 +134,15 @@ export const backupCommands = [
     args: {
       file: 'backup or backup destination to verify; a destination is an S3 URL, HOST:/DIRECTORY or a local directory',
     },
-    options: { '--cluster <cluster>': "rehearse a restore of this cluster's latest recovery point", ...sourceOptions },
+    options: {
+      '--cluster <cluster>': "test a restore from this cluster's latest backup and archived log",
+      ...sourceOptions,
+    },
     notes: `
-A rehearsal fetches, decrypts and replays the latest recovery point on this computer, and
-compares checksums. It does not change any host or keep any data. The exit code is 1 if the
-recovery point cannot be restored or is far behind the cluster, or if files are damaged or missing.`,
+A rehearsal is a test restore on this computer: it fetches, decrypts and replays the latest backup
+and archived log, and compares checksums. A rehearsal does not change any host or keep any data.
+The exit code is 1 if the data cannot be restored or is far behind the cluster, or if files are
+damaged or missing.`,
     engine: 'reading',
     prepare({ file, cluster }) {
       if (file !== undefined && cluster !== undefined && !isDestination(file))

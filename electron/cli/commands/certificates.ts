@@ -43,8 +43,9 @@ This command does not need a quorum, works with expired certificates, and skips 
 not respond. A node is restarted only if its release is too old to reload certificates. If the
 command is interrupted, run it again.
 
-An expired CA is replaced. If the CA key is lost, --authority implies --hold. Switching to a
-different root CA with --own-ca or --ca requires --authority, because clients need new files.`,
+If the CA has expired, it is replaced too. If the CA key is lost, --authority implies --hold.
+Switching to a different root CA with --own-ca or --ca requires --authority, because clients
+need new certificate files.`,
     prepare({ hold, authority }) {
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
@@ -89,7 +90,10 @@ different root CA with --own-ca or --ca requires --authority, because clients ne
   command('auth revoke', {
     about: 'revoke a client certificate and close its connections',
     options: {
-      '--user <name>': { about: 'revoke the certificate issued to this user, or to "operator"', conflicts: ['file'] },
+      '--user <name>': {
+        about: 'revoke the certificate issued to this user, or the shared client certificate if the name is "operator"',
+        conflicts: ['file'],
+      },
       '--serial <hex>': {
         about: 'revoke the certificate with this serial number, as listed by "auth trust"',
         conflicts: ['user'],

@@ -33,8 +33,10 @@ import { checkPlan, describeFilePlan, noteOnlyKeys } from './plan-text.ts';
 export const fileOption = { '--file <file>': 'cluster file that describes the desired state, or "-" for stdin' };
 export const applyOptions = {
   ...fileOption,
-  '--confirm <nodes>': commaList('allow --file to delete these nodes (--yes alone does not allow deletions)'),
-  '--plan <hash>': 'apply exactly the plan with this hash; refuse if anything has changed since it was created',
+  '--confirm <nodes>': commaList(
+    'allow the cluster file (--file) to delete these nodes (--yes alone does not allow deletions)',
+  ),
+  '--plan <hash>': 'apply exactly the plan with this hash; refuse if anything has changed since the plan was created',
   ...yesOption,
   ...whyOption,
 };

@@ -43,7 +43,8 @@ export const clusterCommands = [
     },
   }),
   command('cluster unwatch <cluster>', {
-    about: 'stop monitoring the currently failing network paths to client ports until they work again',
+    about:
+      'stop reporting network paths to client ports that are currently blocked; monitoring of a path resumes once it works again',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
@@ -75,14 +76,14 @@ export const clusterCommands = [
     about: 'abandon an unfinished change; if the change is still running, you must stop it first',
     options: consentOptions('cluster'),
     notes: `
-Abandoning cancels the addition of a node that is still joining. A partly moved node keeps the
-directory that has its complete data. Settings revert to the values that were last applied.
-A certificate rotation is abandoned only if no other change is unfinished. The hosts are
-updated by the next "cluster apply".
+Abandoning cancels the addition of a node that is still joining. If a node's data was being
+moved, the node keeps whichever directory has the complete data. Settings revert to the values
+that were last applied. A certificate rotation is abandoned only if no other change is
+unfinished. The hosts are updated by the next "cluster apply".
 
-You can abandon "cluster destroy" as long as it has not deleted anything, and a restore or
-recovery as long as its nodes have not served clients. The nodes then start immediately with
-their previous data.`,
+You can abandon "cluster destroy" as long as it has not deleted anything. You can abandon a
+restore or recovery as long as the restored nodes have not served clients. In both cases, the
+nodes start immediately with their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);
       refuseOtherName(given, name);

@@ -53,10 +53,20 @@ const ttlOption = (usualMs: number, limit: string) => ({
   defaultText: formatDuration(usualMs),
 });
 
+const settingMeanings: Record<SettingName, string> = {
+  delay: 'delay to add',
+  jitter: 'random variation of the delay',
+  loss: 'share of messages or packets to drop',
+  cpu: 'share of the time that the node may run',
+  up: 'how long the node runs before each kill',
+  bandwidth: 'bandwidth limit',
+  size: 'size of the largest packet that is not dropped',
+};
+
 const settingOptions = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => {
     const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
-    const what = setting.label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+    const what = settingMeanings[name as SettingName];
     const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
     const parse = (text: string) => accepted(readSetting(setting, text));
     return [
@@ -68,7 +78,7 @@ const settingOptions = Object.fromEntries(
 
 const injectOptions = {
   '--partition <name>': {
-    about: 'apply the fault to the links of this predefined partition around the target nodes',
+    about: 'select the affected links with a predefined partition pattern, based on the target nodes',
     choices: partitionNames,
   },
   '--isolate <node>': 'apply the fault to all links to and from this node',

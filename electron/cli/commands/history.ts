@@ -19,7 +19,8 @@ export const historyCommands = [
     about: 'show the audit log of who changed what, when and why; --json adds every step and command',
     options: {
       '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
-      '--search <words>': 'show only entries that contain all of these words; their commands are searched too',
+      '--search <words>':
+        'show only entries that contain all of these words; the commands recorded in each entry are searched too',
     },
     engine: 'reading',
     async run({ limit, search, ...given }, client) {

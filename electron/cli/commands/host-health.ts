@@ -28,7 +28,8 @@ export const healthCommand = command('host health [hosts...]', {
   about: 'show storage, network and memory health and the busiest programs; exit with code 1 on a critical finding',
   args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
   options: {
-    '--accept-drives': 'accept the current state of drives, storage paths and network interfaces as the baseline',
+    '--accept-drives':
+      'accept the current state of drives, storage paths and network interfaces as the baseline for later health checks',
   },
   engine: 'none',
   run(given) {

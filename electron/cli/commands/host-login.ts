@@ -84,7 +84,7 @@ export const loginCommands = [
   command('host add <name>', {
     about: 'add a host and connect to it; defaults come from ~/.ssh/config',
     args: {
-      name: 'name for the host (lower-case letters, digits and hyphens); without --address, it is also the default SSH alias',
+      name: 'name for the host (lower-case letters, digits and hyphens); without --address, the name is also the default alias to look up in ~/.ssh/config',
     },
     options: addOptions,
     engine: 'anew',

@@ -58,7 +58,7 @@ export const hostCommands = [
   group('host maintenance', 'allow one host of a cluster to go down without triggering incidents or alerts'),
   command('host maintenance enter <host>', {
     about:
-      'if every cluster keeps its quorum, take the maintenance lock, transfer leadership off the host and silence its alerts',
+      'put a host into maintenance: transfer leadership away and silence its alerts; refused if a cluster would lose its quorum or has another host in maintenance',
     options: {
       '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
@@ -107,7 +107,7 @@ export const hostCommands = [
     },
     notes: `
 The command waits for each host's nodes to catch up, and stops at the first failure. If you run
-it again within a day, it continues where it stopped. This computer is never rebooted.`,
+the command again within a day, it resumes. The computer that runs Synod is never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedFleet(client);
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);

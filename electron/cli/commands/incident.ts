@@ -39,7 +39,7 @@ const asMarkdown = (explanation: Explanation, cluster: string, incident?: Incide
   markdownOf(explanation, { cluster, timeZone: timeZone(), incident });
 
 export const incidentCommands = [
-  group('incident', 'list incidents, explain them, and share them as bundles'),
+  group('incident', 'list incidents, explain them, and export diagnostic bundles'),
   command('incident list', {
     about: 'list incidents and their IDs, including incidents that occurred while no console was running',
     options: { '--cluster <name>': 'list only the incidents of this cluster and its hosts' },
@@ -90,7 +90,8 @@ export const incidentCommands = [
     },
   }),
   command('incident note <text>', {
-    about: 'attach a note to a point in time; it appears in the incidents and bundles that cover that time',
+    about:
+      'attach a note to a point in time; the note appears in the incidents and diagnostic bundles that cover that time',
     options: {
       ...clusterOption,
       '--at <time>': {
@@ -125,7 +126,7 @@ export const incidentCommands = [
           accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
       },
       '--slow-factor <n>': {
-        about: 'treat commits as slow at this multiple of their usual p99 latency',
+        about: 'treat commits as slow when their p99 latency is this many times its usual value',
         parse: wholeNumber(2, 1000),
       },
       '--slow-floor-ms <n>': {

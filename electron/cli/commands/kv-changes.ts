@@ -104,11 +104,13 @@ export const keyChangeCommands = [
     },
   }),
   command('kv undo [prefix]', {
-    about: 'revert key changes with new writes, after a preview; keeps later writes and is safe to repeat',
+    about:
+      'preview and revert key changes by writing the earlier state back; later writes are kept, and the command is safe to repeat',
     args: { prefix: "revert only keys with this prefix ('' for all keys); --to requires a prefix or --match" },
     options: {
       ...targetOptions,
-      '--seen <revision>': 'revision shown by an earlier preview; writes made after this revision are kept',
+      '--seen <revision>':
+        'revision printed by an earlier preview of this undo; writes made after this revision are kept',
       ...identityOption,
       ...previewedOptions,
     },

@@ -51,7 +51,7 @@ export const memberCommands = [
     about: 'replace a node that is dead or has damaged data',
     args: {
       node,
-      host: "host for the new node; on the same host, the old node's ports and data directory are the defaults",
+      host: "host for the new node; if this is the old node's host, the new node reuses its ports and data directory by default",
     },
     options: {
       ...newNodeOptions,

@@ -56,8 +56,8 @@ export const restoreCommands = [
     },
     options: restoreOptions,
     notes: `
-The command verifies the backup, then restores keys, leases, users and roles. It raises the
-revision and compacts the history, so that clients reload their data. If the command is
+The command verifies the backup, then restores keys, leases, users and roles. A restore raises
+the revision and compacts the history, so that clients reload their data. If the command is
 interrupted, run it again.
 
 --at and --revision perform a point-in-time restore by replaying the archived log on this
@@ -65,13 +65,13 @@ computer. "backup list" shows the periods that can be restored. The log is read 
 cluster's backup destination, unless you specify an S3 URL, HOST:/DIRECTORY or a local
 directory instead of a file.
 
---into keeps the cluster's hosts, ports, certificates and settings, and sets the current data
-aside for "cluster undo-restore". It asks for confirmation. Exit code 2 means that only a
-preview was shown.
+--into keeps the cluster's hosts, ports, certificates and settings, and asks for confirmation.
+The replaced data stays on the hosts, so that "cluster undo-restore" can roll back to it.
+Exit code 2 means that only a preview was shown.
 
 --name and --hosts create a cluster with a new ID and new certificates. For a new cluster,
---bump-revision 0 keeps the revision and history, and "cluster create" can resume an
-interrupted restore without the file argument.`,
+--bump-revision 0 keeps the revision and history. If a restore into a new cluster is
+interrupted, "cluster create" can resume it without the file argument.`,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)
@@ -122,13 +122,16 @@ interrupted restore without the file argument.`,
     about: 'roll back to the data from before an in-place restore or a recovery',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
-      'The command raises the revision again and sets the current data aside.\nExit code 2 means that only a preview was shown.',
+      'Like a restore, this command raises the revision and keeps the replaced data on the hosts.\nExit code 2 means that only a preview was shown.',
     run: ({ generation = null, ...given }, client) =>
       restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
   }),
   command('cluster set-aside <cluster>', {
-    about: 'list the data that restores and recoveries have set aside',
-    options: { '--delete': 'permanently delete the data that was set aside on the current members', ...inPlaceOptions },
+    about: 'list the old data that was kept on the hosts when a restore or recovery replaced it',
+    options: {
+      '--delete': 'permanently delete this old data from the current members of the cluster',
+      ...inPlaceOptions,
+    },
     prepare(given) {
       if (!given.delete && given.flags.length > 0) throw new UsageError('--yes, --confirm and --why need --delete');
     },
@@ -150,10 +153,10 @@ interrupted restore without the file argument.`,
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
       '--without <nodes>': commaList(
-        "exclude these nodes from the recovered cluster; their data is still read unless the nodes' logs differ",
+        "exclude these nodes from the recovered cluster; the recovery still uses their data, unless the replicas' logs have diverged",
       ),
       '--accept-loss':
-        'continue even if no current data is left, or if data held only by a running node cannot be saved',
+        'continue even if all current data is lost, or if data that exists only in the memory of a running node cannot be saved',
       ...inPlaceOptions,
     },
     notes: `

@@ -12,7 +12,7 @@ import { clusterOption, wholeNumber } from '../options.ts';
 import { grid } from '../table.ts';
 
 export const slotsCommand = command('slots [slot]', {
-  about: "show the Paxos log on each node's disk, and which slots are chosen (committed)",
+  about: "show the Paxos log on each node's disk, and which slots (log positions) are committed",
   args: { slot: { about: 'log slot to show with its value (default: list the latest slots)', parse: slotNumber } },
   options: {
     ...clusterOption,

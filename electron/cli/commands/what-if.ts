@@ -58,7 +58,7 @@ export const whatIfCommands = [
     },
   }),
   command('incident drill <id>', {
-    about: 'print a drill that imitates an incident, and list the aspects that it cannot reproduce',
+    about: 'print a drill (chaos test) that imitates an incident, and list the aspects that the drill cannot reproduce',
     options: {
       '--out <file>': 'write the drill to this file instead of printing it',
       '--save': 'save the drill in this console as incident-ID instead of printing it',

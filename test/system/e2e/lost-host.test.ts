@@ -83,7 +83,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     expect(await here.dialog.innerText()).toMatch(/node-3 was removed from demo, but host-3 was not cleaned up/);
     await here.page.keyboard.press('Escape');
 
-    await here.shown(here.at('host-removal'), /host-3 still has its files and data/);
+    await here.shown(here.at('host-removal'), /host-3 still has that node's files and data/);
     expect(await here.at('host-remove-run').isDisabled()).toBe(true);
     await here.page.getByLabel(/^Type host-3 to confirm/).fill('host-3');
     await here.at('host-remove-run').click();

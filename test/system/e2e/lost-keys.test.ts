@@ -43,7 +43,7 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
     .click();
   await shown.at('tips').click();
   await shown.button('New CA…').click();
-  await shown.shown(dialog, /clients keep working with their existing files/);
+  await shown.shown(dialog, /clients keep working with their existing certificates/);
   expect(await shown.at('work-run').isDisabled()).toBe(true);
   await dialog.getByLabel('Type orders to confirm').fill('orders');
   expect(await shown.axeFinds()).toEqual([]);

@@ -184,7 +184,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await client.must('cluster/member/add', { peerURLs: [`https://${consoles.lab.hosts[0]?.address}:17882`] });
     await here.tab('Settings');
     await here.at('apply-open').click();
-    await here.shown(here.dialog, /members were changed elsewhere/);
+    await here.shown(here.dialog, /membership was changed outside this console/);
     await here.at('work-run').click();
     await here.succeeds(here.dialog);
     expect((await clusterNow())?.unfinished).toEqual([expect.stringContaining('was added by an etcd client')]);

@@ -22,7 +22,7 @@ import { formatDate } from '../../../words/format.ts';
 
 const replacements = {
   none: null,
-  interrupted: 'A replacement was interrupted.',
+  interrupted: 'A certificate replacement was interrupted.',
   paused: 'The CA replacement is waiting for clients to switch to the new CA.',
   keepsFormer: 'The CA replacement is waiting for clients to switch to the new CA.',
   superseded: 'Another console started replacing the CA.',
@@ -31,7 +31,7 @@ const replacements = {
 const authorityKeys = {
   copied: 'Exports the CA key for another console, encrypted with a passphrase.',
   onlyHere: <span className="font-medium text-warn">This computer has the only copy of the CA key.</span>,
-  missing: 'The CA key is not on this computer. Import it, or replace the certificates.',
+  missing: 'The CA key is not on this computer. Import the key, or replace the certificates.',
 };
 
 export function CertificatesCard({ cluster }: { cluster: ClusterView }) {

@@ -94,7 +94,7 @@ export function UserCertificateDialog(props: {
     <ChangeDialog
       onClose={onClose}
       title="User certificate"
-      description={`With this certificate, a client of ${cluster.name} authenticates as the user, without a password, until you revoke it.`}
+      description={`A client of ${cluster.name} can use this certificate to authenticate as the user without a password, until you revoke the certificate.`}
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}
@@ -106,7 +106,7 @@ export function UserCertificateDialog(props: {
     >
       <TextField
         label="User"
-        hint="New files replace this user's earlier files on this computer. Copies of the earlier files stay valid."
+        hint="The new certificate files replace this user's earlier files on this computer. Copies of the earlier files stay valid."
         value={user}
         onChange={(event) => setUser(event.target.value)}
       />

@@ -28,7 +28,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     <ChangeDialog
       onClose={onClose}
       title={`Export the keys of ${cluster.name}`}
-      description="Export the keys for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign records. If the cluster has an intermediate CA, the file also contains its key."
+      description="Export the keys for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign the cluster record that is stored on the hosts. If the cluster has an intermediate CA, the file also contains that CA's key."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}
@@ -40,11 +40,11 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       renderResult={(exported) => (
         <div className="grid gap-2" data-testid="exported">
           <p>
-            Save the encrypted file and store it somewhere other than this computer. Another console can import it with
-            the passphrase.
+            Save the encrypted file and store it somewhere other than this computer. Another console can import the file
+            with the passphrase.
           </p>
           <p className="text-dim">
-            Fingerprint of the CA. Compare it on the other console before adopting the cluster:
+            Before you adopt the cluster on the other console, check that it shows this CA fingerprint:
           </p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
           <FailureNote failure={noting.error} />

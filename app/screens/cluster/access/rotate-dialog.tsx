@@ -35,8 +35,9 @@ function Renew(props: ClusterDialogProps) {
       order={{ authority, hold, clients }}
     >
       <p>
-        Gives the nodes new keys and certificates, which they load while they run. This needs no quorum and works after
-        expiry. The clients' files change only if they expire within 30 days. An interrupted replacement is resumed.
+        Gives the nodes new keys and certificates, which they load while they run. This needs no quorum and works even
+        if the certificates have expired. Client certificates are replaced only if they expire within 30 days. If an
+        earlier replacement was interrupted, Synod resumes it.
       </p>
       <CheckField
         label="Replace the clients' certificates too"
@@ -47,7 +48,7 @@ function Renew(props: ClusterDialogProps) {
       />
       <CheckField
         label="Replace the CA too"
-        hint="Certificates of the old CA are refused afterwards, so clients need new files."
+        hint="Certificates issued by the old CA are refused afterwards, so clients need new certificate files."
         checked={authority}
         onChange={(checked) => {
           setAuthority(checked);
@@ -56,7 +57,7 @@ function Renew(props: ClusterDialogProps) {
       />
       <CheckField
         label="Pause while both CAs are trusted"
-        hint="Give clients their new files during the pause. Then finish the replacement here."
+        hint="Distribute the new certificate files to clients during the pause. Then finish the replacement here."
         checked={hold}
         disabled={!authority}
         onChange={setHold}
@@ -76,7 +77,8 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       order={{ authority: isHeld, hold: isHeld && !finish, finish }}
     >
       <p>
-        The nodes trust the old and the new CA, so clients work with old and with new files. The new files are under{' '}
+        The nodes trust the old and the new CA, so clients can use either their old or their new certificate files. The
+        new files are under{' '}
         <a
           className="text-accent underline"
           href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
@@ -88,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="Clients with old files are refused afterwards. Without this option, only hosts that were skipped are brought up to date."
+        hint="Clients with old certificates are refused afterwards. Without this option, Synod only updates the hosts that the replacement skipped earlier."
         checked={finish}
         onChange={setFinish}
       />
@@ -107,10 +109,14 @@ function ReplaceLost(props: ClusterDialogProps) {
       order={{ authority: true, hold: false }}
     >
       <p>
-        The CA key is not on this computer. If another console or a file has it, import it instead. Otherwise the nodes
-        get a new CA alongside the old CA, and clients keep working with their existing files.
+        The CA key is not on this computer. If the key exists on another console or in an exported file, import it
+        instead. Otherwise the nodes get a new CA alongside the old CA, and clients keep working with their existing
+        certificates.
       </p>
-      <Sentences items={['Other consoles must adopt the cluster again. The audit log records this.']} tone="warning" />
+      <Sentences
+        items={['Other consoles must adopt the cluster again. The new CA is recorded in the audit log.']}
+        tone="warning"
+      />
     </Rotation>
   );
 }
@@ -156,8 +162,8 @@ function Rotation(
       {isEarlier && (
         <>
           <p>
-            The nodes run an older release and need a restart at each stage: all together if the certificates have
-            expired, otherwise one by one.
+            The nodes run an older release, so they must restart at each stage of the replacement. The nodes restart one
+            by one, or all together if their certificates have expired.
           </p>
           <InTurn cluster={cluster} />
         </>

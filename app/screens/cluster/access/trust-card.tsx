@@ -47,13 +47,15 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
         {ca === null
           ? "Clients verify the nodes with the cluster's own CA."
           : `Clients verify the nodes with the root ${ca.root}, through ${ca.subject}, until ${formatDate(ca.untilUnixMs)}.`}
-        {ca?.hasKey === false && <span className="font-medium text-warn"> Its key is not on this computer.</span>}
+        {ca?.hasKey === false && (
+          <span className="font-medium text-warn"> The intermediate CA's key is not on this computer.</span>
+        )}
       </p>
       <ul className="border-t border-line">
         <WorkRow
           title="Trust another CA"
           verb="Add"
-          said="Accepts client certificates from another CA. That CA cannot authenticate a node or a console."
+          said="Accepts client certificates from another CA. Certificates from that CA cannot be used to authenticate as a node or a console."
           testId="client-ca-add"
           onClick={() => onWish('addClientCa')}
         />
@@ -159,7 +161,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         <CertificateFilesField
           multiple
           label="The CA's certificate"
-          hint="If the file contains a chain, only the lowest CA is trusted."
+          hint="If the file contains a chain, only the CA furthest from the root is trusted."
           onChange={setFiles}
         />
       )}

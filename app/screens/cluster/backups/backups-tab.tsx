@@ -35,7 +35,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
             <WorkRow
               title="Verify any backup file"
               verb="Verify"
-              said="Reads a whole file, checks its SHA-256, and shows where it is from."
+              said="Reads a whole backup file, verifies its SHA-256 checksum, and shows where the backup came from."
               testId="backup-verify"
               onClick={() => openClusterDialog('verifyBackup', clusterId)}
             />
@@ -51,14 +51,14 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Point-in-time restore"
               verb="Restore"
               danger
-              said="Replaces the data with its state at any time or revision that the archived log covers."
+              said="Restores the data as it was at any time or revision that the archived log covers."
               testId="backup-restore-moment"
               onClick={() => setMomentOpen(true)}
             />
             <WorkRow
               title="Recover from a lost majority"
               verb="Recover"
-              said="Shows which data is on the surviving disks, then returns their nodes to service without the lost nodes."
+              said="Shows which data is on the surviving disks, then restarts the cluster without the lost nodes."
               danger
               testId="members-recover"
               onClick={() => askRecovery(cluster.clusterId)}

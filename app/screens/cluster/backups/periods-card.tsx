@@ -24,7 +24,11 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
   const { data: { periods = [], gaps = [], unknown = [] } = {}, isSuccess } = useScheduled(cluster);
   const isCurrent = useEngineReached();
   return (
-    <Card title="Recovery point" aside="what the backup destination alone can restore" testId="restorable">
+    <Card
+      title="Recovery point"
+      aside="data that can be restored from the backup destination alone"
+      testId="restorable"
+    >
       <p className="text-dim">Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <Unknown />}</p>
       <Problems cluster={cluster} />
       {couldSendLog(cluster) && (
@@ -38,7 +42,8 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
       {isLogSent && loss.kind === 'everything' && isSuccess && periods.length === 0 && unknown.length === 0 && (
         <p className="mt-2 text-dim">
-          No period can be restored yet. The first period starts when the first backup reaches the destination.
+          No period can be restored yet. Point-in-time restore becomes possible once the first backup reaches the backup
+          destination.
         </p>
       )}
     </Card>

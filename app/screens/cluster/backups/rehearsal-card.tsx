@@ -43,7 +43,8 @@ function Last({ succeeded, failed, isOutdated }: LastRehearsals) {
       )}
       {isOutdated && (
         <p className="text-warn">
-          No rehearsal has succeeded since the destination, the encryption keys or the generation changed.
+          No rehearsal has succeeded since the destination or the encryption keys changed, or since the cluster was
+          restored or recovered.
         </p>
       )}
       {succeeded === null && <p className="text-dim">No rehearsal has succeeded on this console yet.</p>}

@@ -29,7 +29,7 @@ export function RehearsalDialog({ cluster, onClose }: { cluster: ClusterView; on
       open
       onClose={onClose}
       title={`Rehearse a restore of ${name}`}
-      description="Fetches the latest recovery point, replays it on this computer and compares checksums. No data is kept."
+      description="Downloads the latest backup and archived log, replays them on this computer and compares checksums. The downloaded data is not kept."
       buttons={[
         { label: isFetching ? 'Cancel' : 'Close', onClick: onClose },
         {

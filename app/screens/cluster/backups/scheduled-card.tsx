@@ -90,7 +90,7 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       )}
       {found?.unknown.map(({ place, reason }) => (
         <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
-          Unknown for {place}: {reason}.
+          Could not check {place}: {reason}.
         </p>
       ))}
       {open?.dialog === 'store' && <StoreDialog cluster={cluster} onClose={onClose} />}
@@ -175,7 +175,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
     >
       <TextField
         label="Keep"
-        hint="How many hourly, daily and weekly backups to keep, such as 24h,7d,4w. The newest three are kept too."
+        hint="How many hourly, daily and weekly backups to keep, such as 24h,7d,4w. The three newest backups are also kept."
         problem={keep === null ? `enter ${KEEP_FORMS}` : null}
         value={ages}
         onChange={(event) => setAges(event.target.value)}

@@ -41,7 +41,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
             verb="Roll back"
-            said={`${hasServed ? '' : 'Its restore was interrupted. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
+            said={`${hasServed ? '' : 'The restore of this data was interrupted. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}
             onClick={() => setOpen(generation)}
           />
@@ -50,7 +50,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
           <WorkRow
             title="Save as a backup"
             verb="Save"
-            said="Saves the set-aside data to a file on this computer. The cluster keeps running."
+            said="Saves the data from before a restore or recovery to a file on this computer. The cluster keeps running."
             testId="set-aside-save"
             onClick={() => setOpen('save')}
           />
@@ -60,14 +60,14 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             title="Delete all set-aside data"
             verb="Delete"
             danger
-            said="Frees the space, except on former members. You cannot roll back afterwards."
+            said="Frees the disk space, except on nodes that a recovery excluded from the cluster. You cannot roll back afterwards."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />
         )}
       </ul>
       {found !== null && found.unknownOn.length > 0 && (
-        <p className="text-xs text-unknown">Unknown for {listed(found.unknownOn)}: no response.</p>
+        <p className="text-xs text-unknown">Could not check {listed(found.unknownOn)}: no response.</p>
       )}
       {typeof open === 'number' && <GoBackDialog cluster={cluster} generation={open} onClose={onClose} />}
       {open === 'save' && (

@@ -107,7 +107,7 @@ function OneNodeBanner(props: { cluster: ClusterView; nodeId: string; onBack: ()
     <div className="flex items-center gap-2 border-b border-warn/50 bg-warnwash px-3 py-2" data-testid="keys-one-node">
       <TriangleAlert aria-hidden className="size-4 shrink-0 text-warn" />
       <p className="min-w-0 flex-1">
-        Showing data from <b>{node?.name ?? props.nodeId}</b> only. It may be stale, and it cannot be changed here.
+        Showing data from <b>{node?.name ?? props.nodeId}</b> only. The data may be stale and cannot be changed here.
       </p>
       <Button size="sm" onClick={props.onBack}>
         Whole cluster

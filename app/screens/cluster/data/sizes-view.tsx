@@ -69,7 +69,8 @@ export function SizesView(source: Source) {
             {formatBytes(sizes.total.bytes)} in {plural(sizes.total.keys, 'key')}
           </span>
           <span className="ml-auto truncate">
-            Keys and values at revision {formatCount(sizes.revision)}. The quota also counts their history.
+            Keys and values at revision {formatCount(sizes.revision)}. Earlier versions of keys also count towards the
+            quota.
           </span>
           <IconAction label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
             <RotateCw aria-hidden className="size-3.5" />

@@ -84,7 +84,10 @@ function DrillDialog({
   runs,
   onClose,
 }: ClusterDialogProps & { given: GivenDrill; runs: number }) {
-  const repeats = runs > 1 ? ` The drill runs ${runs} times, each with the next seed, until a run does not pass.` : '';
+  const repeats =
+    runs > 1
+      ? ` The drill runs ${runs} times, with consecutive random seeds, and stops at the first run that does not pass.`
+      : '';
   return (
     <ChangeDialog
       onClose={onClose}
@@ -150,7 +153,7 @@ function Consequences({ preview }: { preview: DrillPreview }) {
         <dt>Aborted if</dt>
         <dd>{aborts.join(', or ')}</dd>
         <dt>To undo</dt>
-        <dd>Stop the drill. It heals its faults whenever it ends.</dd>
+        <dd>Stop the drill. However a drill ends, it removes the faults that it injected.</dd>
       </dl>
     </>
   );

@@ -48,14 +48,16 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
       aside={isFetching ? <Busy className="h-4">{progress}</Busy> : 'simulated; no host is affected'}
     >
       <FailureNote failure={error} />
-      {isValid === false && <p className="text-dim">The simulator runs as soon as the file is valid.</p>}
+      {isValid === false && <p className="text-dim">The simulator runs as soon as the drill file is valid.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
           <div>
             <Verdict {...data.prediction} testId="predicted-verdict" />
             <p className="text-xs text-faint">
               Seed {data.seed}
-              {data.done > 1 && `. The ${data.done === 2 ? 'seed' : `${data.done - 1} seeds`} before it passed`}.
+              {data.done > 1 &&
+                `. The drill passed with the previous ${data.done === 2 ? 'seed' : `${data.done - 1} seeds`}`}
+              .
             </p>
           </div>
           {runs > 1 && (wanted === 1 || isFetching) && (
@@ -127,7 +129,7 @@ function WhatIfButton({ given }: { given: GivenDrill }) {
         onClose={() => setOpen(false)}
         size="xl"
         title="What if"
-        description="The simulator runs this drill with other settings and layouts; no host is affected."
+        description="The simulator runs this drill with other settings and cluster layouts; no host is affected."
       >
         <WhatIf given={given} />
       </Dialog>

@@ -62,8 +62,8 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
       </Card>
       {chosen === null && (
         <p className="px-1 text-dim">
-          Select a slot to see its value, which nodes have it, and which quorum chose it.
-          {shown > 0 && ' This slot was the newest when the tab was opened:'}
+          Select a slot (a log position) to see its value, the nodes that store it, and the quorum that committed it.
+          {shown > 0 && ' The slot below was the newest when you opened this tab:'}
         </p>
       )}
       {shown > 0 && <SlotDetailCard clusterId={clusterId} slot={shown} />}

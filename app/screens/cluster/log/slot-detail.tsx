@@ -71,7 +71,8 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   if (decidedBetween === null)
     return (
       <p className="text-dim">
-        The time of the decision is unknown: the log has no timestamps, and this console was not running then.
+        It is unknown when this slot was committed: the log has no timestamps, and this console was not running at the
+        time.
       </p>
     );
   const { afterUnixMs, byUnixMs } = decidedBetween;
@@ -134,7 +135,7 @@ function SlotValue({ value, from }: { value: ShownValue | null; from: string | n
 function Value({ value }: { value: ShownValue }) {
   switch (value.kind) {
     case 'noOp':
-      return <p>A no-op: a new leader filled this slot. It changes nothing.</p>;
+      return <p>A new leader filled this slot with a no-op, which changes no data.</p>;
     case 'stopEntry':
       return (
         <p>

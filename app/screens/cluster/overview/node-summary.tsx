@@ -20,7 +20,7 @@ const columns = [
   ['node', 'w-[17%] pl-3.5'],
   ['role', 'w-[18%]'],
   ['last slot', 'w-[10%]', etcdNames.chosen],
-  ['lag', 'w-[10%]', 'Chosen slots that the node still lacks'],
+  ['lag', 'w-[10%]', 'Committed log entries that the node does not have yet'],
   ['disk sync', 'w-[9%]', 'fsync latency, p99'],
   ['CPU', 'w-[12%]'],
   ['memory', 'w-[12%]'],

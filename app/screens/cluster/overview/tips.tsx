@@ -11,13 +11,14 @@ import { plural } from '../../../words/format.ts';
 const keyTips = {
   onlyHere: {
     cause: 'This computer has the only copy of the CA key.',
-    nextStep: 'If the key is lost, all clients will need new files.',
+    nextStep: 'If the key is lost, all clients will need new certificates.',
     label: 'Export the CA key…',
     dialog: 'exportKeys',
   },
   missing: {
     cause: 'The CA key is not on this computer.',
-    nextStep: 'Reading and backing up work through SSH. To change the cluster, import the key or create a new CA.',
+    nextStep:
+      'You can still read data and take backups over SSH. To change the cluster, import the key or create a new CA.',
     label: 'New CA…',
     dialog: 'rotate',
   },

@@ -49,8 +49,8 @@ export function SilenceDialog(props: ClusterDialogProps) {
       change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
     >
       <p>
-        Problems that remain when the silence ends are reported then. Silencing a single host never suppresses an outage
-        alert.
+        When the silence ends, alerts are sent for any remaining problems. Silencing a single host never suppresses an
+        outage alert.
       </p>
       <SelectField
         label="Alerts about"
@@ -91,7 +91,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
       />
       <TextField
         label="Address of a served console"
-        hint="Alerts link to this address. If it is empty, they link to the desktop application."
+        hint="Alerts link to this address. If you leave the address empty, alerts link to the desktop application."
         problem={problem}
         value={url}
         onChange={(event) => setUrl(event.target.value)}
@@ -114,7 +114,7 @@ const meanings: Readonly<Record<Kind, string>> = {
   webhook: 'The nodes post to a chat tool, or to any service that accepts the Alertmanager webhook format.',
   mail: 'The nodes send an email when a problem starts and another when it is resolved.',
   heartbeat:
-    'A node requests this URL once per minute while clients are served, so the receiver can detect a site failure when the requests stop.',
+    'A node requests this URL once per minute while the cluster is serving clients. The receiver can detect a site failure because the requests stop.',
 };
 
 const formats = [
@@ -224,8 +224,8 @@ export function ProxyDialog(props: ClusterDialogProps) {
       change={proxy === undefined ? null : { kind: 'proxy', proxy }}
     >
       <p>
-        The nodes reach webhooks, Alertmanager, heartbeats and S3 through this proxy. Mail and traffic between nodes
-        never use it.
+        The nodes reach webhooks, Alertmanager, heartbeats and S3 through this proxy. The proxy is never used for email
+        or for traffic between nodes.
       </p>
       <TextField label="URL" hint="http://HOST:PORT; leave empty for no proxy" {...field('url')} />
       <TextField label="Except for" hint={EXCEPTION_FORMS} {...field('except')} />

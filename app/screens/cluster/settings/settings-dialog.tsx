@@ -84,7 +84,10 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       run={(_, { shown, why }) => applyPlan(shown, why, consentToRestarts(cluster, shown))}
     >
       {cluster.hasUnrecordedMembers && (
-        <p>The members were changed elsewhere. If an etcd client did that, apply this plan to record the change.</p>
+        <p>
+          The cluster's membership was changed outside this console. If an etcd client made the change, apply this plan
+          to record it.
+        </p>
       )}
       {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
     </ChangeDialog>

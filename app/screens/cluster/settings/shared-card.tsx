@@ -55,13 +55,13 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
           <LockLine shared={shared} />
           {shared.behind === null && !hasMajorityAnswered(shared) ? (
             <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-              Too few hosts responded to determine whether this console has the latest change.
+              Too few hosts responded to determine whether this console knows about the latest change to the cluster.
             </Line>
           ) : shared.behind === null ? (
             <Line icon={<CircleCheck aria-hidden className="mt-0.5 size-4 text-ok" />}>
               {shared.record === null
-                ? 'The hosts have no record yet. The next operation writes it.'
-                : 'This console has the latest change.'}
+                ? 'The hosts do not store a record of this cluster yet. The next operation on the cluster writes the record.'
+                : 'This console knows about the latest change to the cluster.'}
             </Line>
           ) : (
             <li className="grid justify-items-start gap-2">
@@ -107,8 +107,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock.state === 'foreign')
     return (
       <Line icon={<TriangleAlert aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        On {lock.host}, something other than a lock is at the path of the operation lock. Check what it is, then remove
-        it.
+        On {lock.host}, an unexpected file or directory is at the path that Synod uses for its operation lock. Inspect
+        that file or directory, then remove it.
       </Line>
     );
   return (

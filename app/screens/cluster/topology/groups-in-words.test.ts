@@ -22,7 +22,7 @@ it('does not count an unknown link as up', () => {
   const all = { '1>2': 'unknown', '2>1': 'unknown', '1>3': 'unknown', '3>1': 'unknown' } as const;
   expect(said({ ...all, '2>3': 'unknown', '3>2': 'unknown' })).toBe('It is unknown which nodes can reach each other.');
   expect(said({ '1>3': 'unknown', '2>3': 'unknown' })).toBe(
-    'node-1 and node-2 can reach each other; the rest is unknown.',
+    'node-1 and node-2 can reach each other; the state of the other links is unknown.',
   );
 });
 

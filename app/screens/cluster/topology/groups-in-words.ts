@@ -27,5 +27,5 @@ export function groupsInWords(at: {
   const known = named.filter((group) => group.length > 1).map((group) => `${listed(group)} can reach each other`);
   return known.length === 0
     ? 'It is unknown which nodes can reach each other.'
-    : `${known.join('; ')}; the rest is unknown.`;
+    : `${known.join('; ')}; the state of the other links is unknown.`;
 }

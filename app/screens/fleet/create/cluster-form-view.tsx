@@ -14,8 +14,9 @@ import { Segmented } from '../../../ui/segmented.tsx';
 import { HostChoice } from '../host-choice.tsx';
 
 const places = {
-  home: 'In ~/.synod of the login user. Needs no other permissions.',
-  system: 'In system directories, run by systemd as the user synod. Needs root or sudo on each host.',
+  home: 'Installs into ~/.synod of the SSH user. Needs no extra permissions.',
+  system:
+    'Installs into system directories; systemd runs the nodes as the user synod. Needs root or sudo on each host.',
 };
 
 export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: readonly HostView[] }) {
@@ -67,7 +68,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
             label="Additional trusted client CAs"
             hint={
               fields.clientCas.length === 0
-                ? 'If a file contains a chain, only the lowest CA is trusted.'
+                ? 'If a file contains a chain, only the CA furthest from the root is trusted.'
                 : `Files chosen: ${fields.clientCas.length}.`
             }
             onChange={(clientCas) => set({ clientCas })}

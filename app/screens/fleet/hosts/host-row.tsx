@@ -165,8 +165,8 @@ const notTold = <span className="text-faint">–</span>;
 
 /** What the operator must do before the host can be used. */
 const answers: Partial<Record<HostView['reachability']['state'], string>> = {
-  hostKeyUnknown: 'Compare and confirm its host key.',
-  hostKeyChanged: 'Its host key has changed. It may be a different machine. Check it.',
+  hostKeyUnknown: 'Verify and confirm the SSH host key.',
+  hostKeyChanged: 'The SSH host key has changed. Check whether this is still the same machine.',
 };
 
 /** The line below the row. null: none. */

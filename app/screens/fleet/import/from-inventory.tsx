@@ -76,7 +76,7 @@ export function FromInventory(choosing: Choosing) {
             <TextField
               label="Working directory"
               placeholder="the inventory's directory"
-              hint="The directory where you run Ansible. It is used to find key files and additional group_vars."
+              hint="The directory where you run Ansible. Synod uses this directory to find key files and additional group_vars."
               {...field('workingFolder')}
             />
             <TextField

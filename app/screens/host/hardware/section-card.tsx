@@ -23,7 +23,7 @@ export function SectionCard(props: {
     <Card title={title} aside={aside ?? age}>
       {section === null && (
         <p className="text-dim">
-          <Unknown /> Not read yet, or the data is too old.
+          <Unknown /> This data has not been read yet, or is too old.
         </p>
       )}
       {section !== null && section.found.length > 0 && children}

@@ -24,7 +24,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       onClose={onClose}
       size="lg"
       title={`Change the connection to ${before.name}`}
-      description="The new login must lead to the same machine: its host key is compared."
+      description="The new SSH settings must connect to the same machine. Synod verifies this by comparing the host key."
       verb="Change"
       testId="host-change-run"
       order={changed && { ...changed, ...(fingerprint !== '' && { fingerprint }) }}

@@ -96,7 +96,7 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
       <p>
         {isOnly
           ? `${name}, the only node of ${cluster.name}, is on this host. Add another node to the cluster first, or destroy the cluster.`
-          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. That also works if this host never responds again.`}
+          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. You can replace or remove a node even if its host never responds again.`}
       </p>
       <div className="flex gap-2">
         <Button needsEngine data-testid="host-replace-node" onClick={() => onAsk('replace')}>
@@ -113,12 +113,12 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
 }
 
 function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: string; isReached: boolean }): string {
-  const still = `${cluster.name} has removed ${name}, and ${host} still has its files and data.`;
+  const still = `${cluster.name} has removed ${name}, and ${host} still has that node's files and data.`;
   if (isReached && cluster.lifecycle === 'destroying')
-    return `${still} Destroy ${cluster.name} again on its screen. That cleans up ${host}.`;
+    return `${still} To clean up ${host}, open ${cluster.name} and destroy the cluster again.`;
   return isReached
-    ? `${still} The host responds, so delete them first.`
-    : `${still} If ${host} is lost, you can remove it anyway. If it comes back, clean it up manually.`;
+    ? `${still} The host responds, so delete these files first.`
+    : `${still} If ${host} is lost, you can remove it anyway. If the host comes back, delete the files manually.`;
 }
 
 interface Carried {

@@ -125,22 +125,22 @@ export const faultDescriptions = {
     about: 'clients lose only large packets',
     verb: 'Drop large packets of',
   }),
-  pause: withOwnAction('node', 'SIGSTOP; connections stay open'),
+  pause: withOwnAction('node', 'the node is paused (SIGSTOP); its connections stay open'),
   stop: onNodes([], {
     ...endedBy('SIGTERM'),
-    about: 'SIGTERM; down until the fault ends',
+    about: 'the node gets SIGTERM and stays down until the fault ends',
     verb: 'Stop',
     does: 'gets SIGTERM and stays down',
   }),
   kill: onNodes([], {
     ...endedBy('SIGKILL'),
-    about: 'SIGKILL; down until the fault ends',
+    about: 'the node gets SIGKILL and stays down until the fault ends',
     verb: 'Kill',
     does: 'gets SIGKILL and stays down',
   }),
   crashLoop: onNodes(['up'], {
     ...endedBy('SIGKILL'),
-    about: 'SIGKILL after each start',
+    about: 'the node is killed (SIGKILL) after each start',
     verb: 'Keep crashing',
     figures: ({ upMs }) => `up for ${upMs} ms`,
     does: 'gets SIGKILL, and again after each start',
@@ -148,7 +148,7 @@ export const faultDescriptions = {
   }),
   powerCut: onCluster([], {
     ...endedBy('SIGKILL'),
-    about: 'SIGKILL to all nodes simultaneously',
+    about: 'all nodes are killed (SIGKILL) simultaneously',
     verb: 'Simulate a power cut of',
     does: 'gets SIGKILL together with the others and stays down',
     warnings: () => [
@@ -188,7 +188,7 @@ export const faultDescriptions = {
     proof: WRITE_MET,
   }),
   failingDisk: onNodes([], {
-    about: 'a write fails with EIO; down until the fault ends',
+    about: 'a write fails with EIO; the node stays down until the fault ends',
     verb: 'Simulate a failing disk on',
     does: 'fails the next write to its log with EIO',
     disables: 'process',

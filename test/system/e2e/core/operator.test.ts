@@ -127,7 +127,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.at('key-prefix').fill('config/');
     await keys.getByRole('option', { name: 'limits' }).click();
     await detail.getByRole('button', { name: 'Delete' }).click();
-    await here.shown(here.dialog, /Its last value can still be read/);
+    await here.shown(here.dialog, /The key's last value can still be read/);
     expect(await change.isDisabled()).toBe(true);
     await page.getByLabel('Type the key to confirm').fill('config/limits');
     await change.click();

@@ -175,7 +175,7 @@ function Standing({ ended }: { ended: Ended | null }) {
       {(failure === null || (failure.kind === 'engine' && last !== null)) && (
         <output data-testid="undo-standing">
           {last?.outcome ?? 'Writing…'}
-          {failure && ' More keys may have been written since.'}
+          {failure && ' More keys may have been written than are shown here.'}
         </output>
       )}
       {isComplete && <Sentences tone="warning" items={leftAlone(last.tallies)} />}

@@ -48,7 +48,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       {(failure === null || (failure.kind === 'engine' && standing !== null)) && (
         <output data-testid="import-standing">
           {standing?.outcome ?? 'Writing…'}
-          {failure && ' More keys may have been written since.'}
+          {failure && ' More keys may have been written than are shown here.'}
         </output>
       )}
       <FailureNote failure={failure} />
@@ -78,7 +78,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             {plan.tallies.different > 0 && (
               <CheckField
                 label={`Overwrite ${plural(plan.tallies.different, 'key')} with a different value`}
-                hint="The import stops at a key that a client has written since this preview. A key keeps its lease."
+                hint="The import stops if it reaches a key that a client has changed since this preview. Overwritten keys keep their leases."
                 checked={overwrite}
                 onChange={setOverwrite}
               />

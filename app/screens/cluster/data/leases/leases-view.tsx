@@ -24,7 +24,7 @@ import { useSelected, WindowList } from './window-list.tsx';
 const words = {
   label: 'Leases',
   filter: 'Filter by ID or key',
-  nothing: 'No client has a lease. A lease deletes its keys when its client stops renewing it.',
+  nothing: 'No client has a lease. When a client stops renewing a lease, the keys attached to the lease are deleted.',
   count: (total: number) => `${plural(total, 'lease')}, oldest first`,
 };
 
