@@ -147,7 +147,7 @@ export function findingText(finding: AuditFinding, nameOf: (member: MemberSlot) 
     case 'split':
       return `at slot ${slot} members differ in ${what}, and none has a majority: find the faulty node and replace it`;
     case 'peerIsOdd':
-      return `${nameOf(finding.member)} differs from the majority in ${what} at slot ${slot}: it rebuilds its state automatically; replace it if the difference persists`;
+      return `${nameOf(finding.member)} differs from the majority in ${what} at slot ${slot}: it rebuilds its state automatically; replace it if the difference remains`;
     case 'agreesAgain':
       return `${nameOf(finding.member)} agrees with the majority on ${what} at slot ${slot}`;
     case 'splitIsOver':
