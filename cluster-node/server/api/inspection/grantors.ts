@@ -1,4 +1,5 @@
 /** Finds the leases that a client has granted. */
+import { selectorsOf } from '../../../shared/contract/clients/client-calls.ts';
 import {
   type InspectionAnswer,
   type InspectionRequest,
@@ -13,14 +14,14 @@ import { lockEndsOf } from './leases.ts';
 export const LEASES_PER_STEP = 4000;
 const EXAMPLE_KEYS = 10;
 
-/** The grantors whose user, certificate, address or whole name is exactly `name`, each with its whole name. */
+/** The grantors that `name` selects, as it would for a limit, each with its whole name. */
 export function grantorsNamed({ machine }: Port, name: string): ReadonlyMap<AuthorText | null, string> {
   const found = new Map<AuthorText, string>();
   for (const text of machine.leases.grantors.keys()) {
     const author = text === null ? null : authorIn(text);
     if (text === null || author === null) continue;
-    const parts = author.kind === 'client' ? [author.user, author.certificate, author.address] : [];
-    if (authorName(author) === name || parts.includes(name)) found.set(text, authorName(author));
+    const selectors = author.kind === 'client' ? selectorsOf(author) : [authorName(author)];
+    if (selectors.includes(name)) found.set(text, authorName(author));
   }
   return found;
 }

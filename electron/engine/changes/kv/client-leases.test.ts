@@ -26,6 +26,13 @@ it('matches whole names only, and lists every client that matches', async () => 
   expect((await preview('10.0.0.7')).grantors).toEqual([api, { name: 'api.billing at 10.0.0.7', leases: 1 }]);
 });
 
+it('finds a user at an address, among users who share a certificate', async () => {
+  const { as, preview } = await leaking(0);
+  as('shop', 'apps').grant(1n);
+  as('mail', 'apps').grant(2n);
+  expect((await preview('shop at 10.0.0.7')).grantors).toEqual([{ name: 'apps as shop at 10.0.0.7', leases: 1 }]);
+});
+
 it('revokes what the preview showed, and names the leases that stay', async () => {
   const store = await leaking(5000);
   store.put('lock/7', '', 7n);
