@@ -90,6 +90,11 @@ export class FairSharing {
     return !counted.isLimited;
   }
 
+  /** Call it before granting a lease. Throws GrpcError if the client's leases are about to fill the quota. */
+  checkLeaseShare({ who }: CountedCall): void {
+    if (!this.leases.mayGrant(who.key, nowMs())) fail(etcdErrors.tooManyRequests);
+  }
+
   /**
    * Queues a call of the Lock or Election service. Resolves to a function that frees its seats, and may be called
    * repeatedly. The call frees them before it waits for a lock, or waiters would keep the holder from unlocking.
@@ -128,7 +133,7 @@ export class FairSharing {
     const run = (request: Uint8Array, call: Call, release: () => void) => {
       let answer: Answer | Promise<Answer> | undefined;
       try {
-        if (isGrant && !this.leases.mayGrant(call.counted.who.key, nowMs())) fail(etcdErrors.tooManyRequests);
+        if (isGrant) this.checkLeaseShare(call.counted);
         return (answer = method(request, call));
       } finally {
         if (holdsSeat && answer instanceof Promise) answer.then(release, release);

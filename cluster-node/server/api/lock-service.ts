@@ -34,6 +34,7 @@ export function lockMethods(
         sharing,
         { request: lock.LockRequest, response: lock.LockResponse },
         async ({ name, lease }, caller, call) => {
+          if (lease === 0n) sharing.checkLeaseShare(call.counted);
           const { key } = await queueOf(caller).enter({ name, lease }, call.signal, call.onWait);
           return { header: headers.now(), key };
         },
@@ -63,6 +64,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
         sharing,
         { request: election.CampaignRequest, response: election.CampaignResponse },
         async ({ name, lease, value }, caller, call) => {
+          if (lease === 0n) sharing.checkLeaseShare(call.counted);
           const place = await queueOf(caller).enter({ name, lease, value }, call.signal, call.onWait);
           const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
           return { header: headers.now(), leader };

@@ -9,7 +9,7 @@ import { MalformedRequestError } from './grpc-frame.ts';
 /** A waiting call keeps its request, and the keys and ranges that are made from it. */
 const COPIES = 4;
 
-interface PatientCall {
+interface PatientCall extends Pick<Speaker, 'counted'> {
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
   /** Call it before waiting for another client, so that other requests can run meanwhile. */
@@ -31,7 +31,11 @@ export function patient<Request, Response>(
       const release = await sharing.takeSeats(speaker.counted, requestBytes);
       try {
         gone.signal.throwIfAborted();
-        return await answer(request, speaker.caller, { signal: gone.signal, onWait: release });
+        return await answer(request, speaker.caller, {
+          counted: speaker.counted,
+          signal: gone.signal,
+          onWait: release,
+        });
       } finally {
         release();
       }

@@ -140,14 +140,17 @@ test('a leak of watches is named, and leaves room for the watches of others', as
   expect(heldBy('tidy')?.excessive).toBeUndefined();
 });
 
-test('a leak of leases is stopped before it fills the quota', async () => {
-  const { node, leaky, tidy, heldBy } = await serve();
-  node.quotaBytes = 100_000;
-  while (!('code' in (await leaky.call('lease/grant', { TTL: '600' }))))
-    expect(node.machine.held.totalBytes).toBeLessThan(90_000);
-  await tidy.must('lease/grant', { TTL: '600' });
-  expect(heldBy('leaky')).toMatchObject({ leases: node.machine.leases.size - 1, excessive: ['leases'] });
-});
+test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
+  'leases leaked by %s do not fill the quota',
+  async (path) => {
+    const { node, leaky, tidy, heldBy } = await serve();
+    node.quotaBytes = 100_000;
+    const request = () => (path === 'lease/grant' ? { TTL: '600' } : { name: btoa(`job-${node.machine.revision}`) });
+    while (!('code' in (await leaky.call(path, request())))) expect(node.machine.held.totalBytes).toBeLessThan(90_000);
+    await tidy.must(path, request());
+    expect(heldBy('leaky')).toMatchObject({ leases: node.machine.leases.size - 1, excessive: ['leases'] });
+  },
+);
 
 test('a leak of connections leaves room for others, and a block closes most of them', async () => {
   const { sharing, as, heldBy, node } = await serve({ connections: 48 });
