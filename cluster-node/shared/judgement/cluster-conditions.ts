@@ -297,10 +297,11 @@ export const warnings = {
     says: ['has a client that holds too many resources', 'had a client that held too many resources'],
   },
   clientLimited: {
-    rule: ({ nodes }) =>
-      limitsIn(nodes.map(({ report }) => report?.serving))
-        .map(describeLimit)
-        .map(quoted),
+    rule: ({ nodes }) => {
+      const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
+      const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
+      return limitsIn(nodes.map(({ report }) => report?.serving)).map((limit) => quoted(describeLimit(limit) + gap));
+    },
     health: 'note',
     says: ['limits a client', 'limited a client'],
   },

@@ -17,6 +17,8 @@ import { awaitReports } from '../runner/follow.ts';
 import type { ActionKind, ActionOf, ActionPort } from './action-kind.ts';
 
 const MAX_NAMED_CLIENTS = 5;
+/** A subnet, an address with a port, or a trailing wildcard. A certificate name may begin with a wildcard. */
+const UNSUPPORTED_SELECTOR = /(^| )((\d+\.){3}\d+[/:]\d+|[\da-f]*:[\da-f:]*\/\d+)$|\*$/;
 
 export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
   recordedAs: 'clientLimit',
@@ -61,8 +63,10 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
   consequence: (status, { client }) => {
     const limited = limitsOf(status).map((limit) => limit.client);
     const others = limited.filter((one) => one !== client);
-    // Removing "shop" would otherwise succeed while "shop at 10.0.0.7" stays blocked.
-    const meant = limited.includes(client) ? [] : others.filter((one) => one.split(' ').includes(client));
+    // Removing "shop" would otherwise succeed while "shop at 10.0.0.7" stays blocked, and vice versa.
+    const meant = limited.includes(client)
+      ? []
+      : others.filter((one) => isPartOf(client, one) || isPartOf(one, client));
     const cluster = status.cluster.name;
     return {
       refusals: [
@@ -85,6 +89,8 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
     send(port, { ...action, rate: 0, ttlMs: 0, signal }, `There is no limit on "${action.client}" now.`),
 };
 
+const isPartOf = (part: string, selector: string) =>
+  part.split(' ').every((word) => selector.split(' ').includes(word));
 const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
 const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
 
@@ -100,6 +106,8 @@ function unreachable(status: ClusterStatus): Advice[] {
 
 function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
   if (client.startsWith(CONSOLE_USER)) return ['A console cannot be limited. Choose another client.'];
+  if (UNSUPPORTED_SELECTOR.test(client))
+    return ['A limit cannot match a subnet, a port or a wildcard. Specify an exact name or address.'];
   if (limitsOf(status).filter((limit) => limit.client !== client).length >= MAX_CLIENT_LIMITS)
     return [`A cluster can have at most ${MAX_CLIENT_LIMITS} limits. Remove a limit first.`];
   const older = status.members.filter(({ sample }) => sample && !sample.serving?.limits).map(({ name }) => name);

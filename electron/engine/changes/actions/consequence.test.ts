@@ -72,6 +72,21 @@ it('refuses a limit that a node could not enforce, and warns if no known client 
   const alone = consequence({ voters: 3, change: { 1: current, 2: stopped, 3: stopped } }, limit);
   expect(alone.refusals).toEqual([]);
   expect(alone.warnings[0]).toContain('None of the busiest clients');
+  const isRefused = (client: string) =>
+    consequence({ voters: 1, change: { 1: current } }, { ...limit, client }).refusals.length > 0;
+  const unsupported = ['10.0.0.0/24', 'shop at 10.0.0.7:4312', 'fd00::/64', 'shop-*'];
+  expect([...unsupported, '10.0.0.7', 'fd00::7', '*.example.org', 'shop/1'].filter(isRefused)).toEqual(unsupported);
+});
+
+it.for([
+  ['shop', 'shop at 10.0.0.7', 1],
+  ['shop at 10.0.0.7', 'shop', 1],
+  ['shop at 10.0.0.7', 'shop at 10.0.0.8', 0],
+] as const)('removing the limit on "%s" while "%s" is blocked has %i refusals', ([client, blocked, count]) => {
+  const limits = [{ client: blocked, rate: 0, remainingMs: 60_000 }];
+  const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0, limits };
+  const example = { voters: 1, change: { 1: { sample: { serving } } } };
+  expect(consequence(example, { kind: 'clientUnlimit', clusterId, client }).refusals).toHaveLength(count);
 });
 
 describe('refusals', () => {
