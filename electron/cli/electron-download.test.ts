@@ -3,13 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { downloadElectron, STALLED_AFTER_MS } from './electron-download.ts';
+import * as signals from './signals.ts';
 
 const HANGING_INSTALLER = `const fs = require('node:fs');
 fs.writeFileSync(fs.mkdtempSync(require('node:os').tmpdir() + '/part-') + '/electron.zip', Buffer.alloc(2e6));
 fs.writeFileSync(__dirname + '/started', '');
 setInterval(() => {}, 1000);`;
 
-it('shows progress, offers the browser within 10 s, and does not repeat a download that hung', async () => {
+function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'synod-download-'));
   onTestFinished(() => {
     vi.useRealTimers();
@@ -19,6 +20,20 @@ it('shows progress, offers the browser within 10 s, and does not repeat a downlo
   });
   for (const name of ['HOME', 'XDG_CACHE_HOME']) vi.stubEnv(name, folder);
   const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  return { folder, written };
+}
+
+it('tries again at once after a download that the user interrupted', async () => {
+  const { folder, written } = setUp();
+  vi.spyOn(signals, 'wasSignalled').mockReturnValue(true);
+  writeFileSync(join(folder, 'install.js'), "process.kill(process.pid, 'SIGINT');");
+  await downloadElectron(folder, () => {});
+  await downloadElectron(folder, () => {});
+  expect(written.mock.calls.join().match(/Downloading|tomorrow/g)).toEqual(['Downloading', 'Downloading']);
+});
+
+it('shows progress, offers the browser within 10 s, and does not repeat a download that hung', async () => {
+  const { folder, written } = setUp();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
   writeFileSync(join(folder, 'install.js'), HANGING_INSTALLER);
   let offers = 0;

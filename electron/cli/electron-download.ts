@@ -8,6 +8,7 @@ import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { note } from './context.ts';
 import { LATE_AFTER_MS } from './electron-line.ts';
 import { keepTelling } from './follow.ts';
+import { wasSignalled } from './signals.ts';
 
 /** A download that receives nothing for this long has failed. */
 export const STALLED_AFTER_MS = 30_000;
@@ -21,6 +22,8 @@ export async function downloadElectron(packageDir: string, offerBrowser: () => v
   note('Downloading Electron (once, about 110 MB) …');
   const late = setTimeout(offerBrowser, LATE_AFTER_MS);
   if (await install(installer).finally(() => clearTimeout(late))) return;
+  // Ctrl-C also ends the installer, which does not mean that the download would have failed.
+  if (wasSignalled()) return;
   note('Electron could not be downloaded, so the console opens in a browser window.');
   try {
     makePrivateFolder(cacheDir());

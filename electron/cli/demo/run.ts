@@ -24,7 +24,7 @@ import { follow } from '../follow.ts';
 import { linesOf } from '../lines.ts';
 import { openAppWindow } from '../open-window.ts';
 import { print, printJson } from '../output.ts';
-import { interrupted } from '../signals.ts';
+import { interrupted, wasSignalled } from '../signals.ts';
 import { DemoCluster } from './endpoints.ts';
 import { exercise } from './exercise.ts';
 import { abandonedPlaces, type DemoPlace, makePlace, removePlace } from './place.ts';
@@ -177,6 +177,7 @@ async function showWindow(place: DemoPlace, opened: Opened, newUrl: () => string
     if ('exitCode' in ended) return true;
     note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   }
+  if (wasSignalled()) return true;
   const url = newUrl();
   const window = openAppWindow(url, () =>
     note(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${url}`),
