@@ -144,9 +144,11 @@ test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
   'leases leaked by %s do not fill the quota',
   async (path) => {
     const { node, leaky, tidy, heldBy } = await serve();
-    node.quotaBytes = 100_000;
+    // The first key allocates 256 KiB.
+    await tidy.must('kv/put', { key });
+    node.quotaBytes = 600_000;
     const request = () => (path === 'lease/grant' ? { TTL: '600' } : { name: btoa(`job-${node.machine.revision}`) });
-    while (!('code' in (await leaky.call(path, request())))) expect(node.machine.held.totalBytes).toBeLessThan(90_000);
+    while (!('code' in (await leaky.call(path, request())))) expect(node.machine.held.totalBytes).toBeLessThan(540_000);
     await tidy.must(path, request());
     expect(heldBy('leaky')).toMatchObject({ leases: node.machine.leases.size - 1, excessive: ['leases'] });
   },
