@@ -53,7 +53,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
             {found.refusals.length === 0 && <InOrder runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
-                label="Continue with only the disks if the state cannot be saved"
+                label="Recover from the disks alone if the data in memory cannot be saved"
                 checked={disksSuffice}
                 onChange={setDisksSuffice}
               />
