@@ -12,7 +12,7 @@ import {
   planExitCodes,
   UsageError,
 } from './context.ts';
-import { respell } from './grammar/spellings.ts';
+import { pathOf, respell } from './grammar/spellings.ts';
 import { suggestionFor } from './grammar/suggestions.ts';
 import { connectToLauncher, endForOthers, whenRunning } from './launcher.ts';
 import { linesOf } from './lines.ts';
@@ -33,15 +33,12 @@ let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
 let isPlan = false;
 
-for (const one of program.commands)
-  one.hook('preSubcommand', (parent, word) => {
-    isPlan = parent.name() === 'cluster' && ['plan', 'apply'].includes(word.name());
-  });
 outliveOutput();
 connectToLauncher(launcherGotCtrlC);
 
 try {
   const line = respell(program, process.argv.slice(2));
+  isPlan = ['cluster plan', 'cluster apply'].includes(pathOf(line.command).join(' '));
   const suggestion = suggestionFor(program, line);
   if (suggestion !== null) line.command.error(suggestion);
   // Commands that are printed for the user to repeat are made from these words.
