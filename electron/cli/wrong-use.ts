@@ -1,14 +1,26 @@
 /** Adds help to errors of the command-line parser. */
 import type { Command } from 'commander';
+import { examples } from './grammar/overview.ts';
+import { pathOf } from './grammar/spellings.ts';
 import { printable } from './lines.ts';
 
-/** Prints the usage below each error. */
+const MOST_OPTIONS_LISTED = 18;
+
+/** Prints the usage below each error, with the commands or options to choose from, and examples. */
 export function sayUsageAfterErrors(command: Command): void {
-  const usage = command.createHelp().commandUsage(command);
-  const name = usage.replace(/ [[<].*/, '');
-  const names = command.commands.map((one) => one.name());
-  const choices = command.parent === null || names.length === 0 ? '' : `  commands: ${names.join(', ')}\n`;
-  command.showHelpAfterError(`  usage: ${usage}\n${choices}  more:  ${name} --help`);
+  const path = pathOf(command);
+  const name = ['synod', ...path].join(' ');
+  const options = command.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags);
+  const isProgram = command.parent === null;
+  const rows = [
+    ['usage', command.createHelp().commandUsage(command)],
+    ['purpose', isProgram ? '' : command.description()],
+    ['commands', command.commands.map((one) => one.name()).join(', ')],
+    ['options', isProgram || options.length > MOST_OPTIONS_LISTED ? '' : options.join(', ')],
+    ...(isProgram ? [] : (examples[path.join(' ')] ?? [])).map((rest) => ['example', `${name} ${rest}`]),
+    ['more', `${name} --help`],
+  ];
+  command.showHelpAfterError(rows.flatMap(([label, text]) => (text ? `  ${label}: ${text}` : [])).join('\n'));
   for (const one of command.commands) sayUsageAfterErrors(one);
 }
 

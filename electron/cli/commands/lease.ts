@@ -103,7 +103,10 @@ export const leaseCommands = [
         const page = await read(client, order.clusterId, () => client.leases.locks({ ...order, ...window }));
         return { rows: page.locks, total: page.total };
       });
-      printResult(given, { total, locks }, () => (total === 0 ? 'No lock or election was found.' : lockTable(locks)));
+      const none = given.text
+        ? `No lock or election has "${given.text}" in its name. To list them all: synod locks`
+        : 'No lock or election was found.';
+      printResult(given, { total, locks }, () => (total === 0 ? none : lockTable(locks)));
     },
   }),
 ];

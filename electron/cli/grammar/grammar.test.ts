@@ -72,6 +72,7 @@ it.each([
   ['alerts silence --duration 1h --reason --ttl', 'alert silence --for 1h --why --ttl'],
   ['clients limit a --for 1h', 'clients limit a --ttl 1h'],
   ['cluster apply -f a --state -f', 'cluster apply --file a --state -f'],
+  ['runbook show no-quorum', 'runbook no-quorum'],
   ['user rm rm', 'auth user delete rm'],
   ['kv undo --since 5m --why --since -- --since', 'kv undo --to 5m --why --since -- --since'],
 ])('reads "%s" as "%s"', (typed, meant) => expect(respelled(typed)).toBe(meant));
@@ -91,17 +92,25 @@ it.each([
   ['del cluster', 'kv del KEY'],
   ['top nodes', 'host health'],
   ['top clients', 'clients'],
+  ['list-clusters', 'cluster list'],
+  ['auth add-user a', 'auth user add'],
+  ['maintenance off db1', 'host maintenance exit'],
+  ['kv dump', 'kv export'],
+  ['get events', 'incident explain'],
   ['chaos list', 'drill list'],
   ['partition heal', 'fault heal'],
   ['endpoint health', 'status'],
   ['snapshot save f', 'cluster backup --to FILE'],
-])('answers "%s" with "%s"', (typed, meant) => expect(suggested(typed)).toContain(`mean synod ${meant}?`));
+])('answers "%s" with "%s"', (typed, meant) => expect(suggested(typed)).toMatch(new RegExp(`mean synod ${meant}( [^a-z,][^,]*)?\\?`)));
 
 it.each([
   ['lease grant 60', 'etcdctl lease grant'],
   ['get a --prefix', 'synod kv list PREFIX'],
   ['del a --prefix', 'etcdctl del PREFIX --prefix'],
   ['kv del a --prefix', 'etcdctl del PREFIX --prefix'],
+  ['kv put c a 1', 'kv put KEY [VALUE] --cluster NAME'],
+  ['node add --host db4', 'cluster add-node HOST'],
+  ['host add db1 --ssh-user a', 'mean --user'],
   ['host list -o json', '--json'],
   ['--endpoints=a get b', '--cluster'],
 ])('advises on "%s" with "%s"', (typed, advice) => expect(suggested(typed)).toContain(advice));
@@ -115,7 +124,7 @@ it('suggests each counterpart for all of its phrases, and the counterpart parses
   for (const [line, phrases] of Object.entries(counterparts)) {
     for (const [objects = '', verbs = ''] of phrases.map((phrase) => phrase.split(' ')))
       for (const typed of objects.split('|').flatMap((one) => verbs.split('|').map((verb) => `${one} ${verb}`.trim())))
-        expect.soft(suggested(typed) ?? '', typed).toContain(`mean synod ${line}?`);
+        expect.soft(suggested(`${typed} x`) ?? '', typed).toContain(`mean synod ${line}?`);
     if (line !== '--version')
       await parse(
         line
@@ -137,14 +146,34 @@ it('suggests the command of another group only if it does the same job', () => {
           ?.some((one) => one !== `synod ${group.name()}`),
       ),
   );
-  expect(strays).toEqual([
-    'cluster failover',
-    'node health',
-    'node failover',
+  expect(strays.toSorted()).toEqual([
     'backup run',
+    'backup start',
+    'cluster failover',
+    'cluster log',
+    'cluster node',
+    'host log',
     'lease add',
     'lease create',
+    'node add-node',
+    'node failover',
+    'node health',
+    'node history',
+    'node remove-node',
+    'node replace-node',
   ]);
+});
+
+it.each(['cluster delete-user a', 'cluster delete-logs', 'delete my-cluster-key', 'host remove-label a'])(
+  'does not answer "%s" with the removal of a whole cluster or host alone',
+  (line) => expect(suggested(line) ?? '').not.toMatch(/mean synod (cluster destroy|host remove HOST)\?/),
+);
+
+it('prints the options and an example below a usage error', async () => {
+  let printed = '';
+  const fresh = createProgram('', { writeErr: (text) => (printed += text) });
+  await expect(fresh.parseAsync(['clients', 'limit'], { from: 'user' })).rejects.toThrow('missing required');
+  expect(printed).toMatch(/options: .*--rate.*\n {2}example: synod clients limit billing/);
 });
 
 it('lists every command under a job, and has examples that parse', async () => {

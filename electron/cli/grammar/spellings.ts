@@ -35,7 +35,7 @@ const synonymousOptions = [
 ];
 
 /** Commands that are in another place than people expect, and take the arguments that people expect. */
-const moved = new Map(
+export const moved = new Map(
   Object.entries({
     log: 'node log',
     'node list': 'status',
@@ -54,6 +54,12 @@ const moved = new Map(
     'auth user list': 'auth status',
     'auth role list': 'auth status',
     'clients list': 'clients',
+    'audit list': 'audit',
+    'audit log': 'audit',
+    'slots list': 'slots',
+    'slots show': 'slots',
+    'runbook list': 'runbook',
+    'runbook show': 'runbook',
   }),
 );
 
@@ -68,7 +74,7 @@ export const pathOf = (command: Command): string[] =>
   command.parent === null ? [] : [...pathOf(command.parent), command.name()];
 
 /** The command that `word` means after `group`. */
-export function commandMeant(program: Command, group: Command, word: string): Command | undefined {
+function commandMeant(program: Command, group: Command, word: string): Command | undefined {
   const elsewhere = (name: string) =>
     moved
       .get([...pathOf(group), name].join(' '))
@@ -89,7 +95,8 @@ export interface Respelled {
 export function respell(program: Command, typed: readonly string[]): Respelled {
   const [rest, globals, cluster]: [string[], string[], string[]] = [[...typed], [], []];
   let command = program;
-  for (let [word] = rest; word !== undefined && command.commands.length > 0; [word] = rest) {
+  for (let [word] = rest; word !== undefined; [word] = rest) {
+    if (command.commands.length === 0 && word.startsWith('-')) break;
     const [flag, value] = word.split('=');
     const global = program.options.find(({ long }) => long === flag);
     const length = value === undefined && (global?.required ?? true) ? 2 : 1;

@@ -264,7 +264,9 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     }
     expect((await synod('cluster', 'status', 'payments')).said).toContain('Available clusters: orders');
     expect((await synod('node', 'stop')).said).toContain('usage: synod node stop [options] <node>');
-    expect((await synod('stop', 'node-1')).said).toContain('Did you mean synod node stop?');
+    expect((await synod('stop', 'node-1')).said).toContain('Did you mean synod node stop NODE?');
+    // For this command, exit code 2 would mean that changes are pending.
+    expect((await synod('cluster', 'plan', '-o', 'json')).code).toBe(64);
     expect(await succeeds('cluster', 'list')).toMatchObject({ clusters: [{ name: 'orders' }] });
     const dead = await synod('host', 'add', 'dead', '--address', '127.0.0.99', '--port', '9', '--user', 'nobody');
     expect(dead.code).toBe(1);
