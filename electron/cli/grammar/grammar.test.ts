@@ -101,7 +101,9 @@ it.each([
   ['partition heal', 'fault heal'],
   ['endpoint health', 'status'],
   ['snapshot save f', 'cluster backup --to FILE'],
-])('answers "%s" with "%s"', (typed, meant) => expect(suggested(typed)).toMatch(new RegExp(`mean synod ${meant}( [^a-z,][^,]*)?\\?`)));
+])('answers "%s" with "%s"', (typed, meant) =>
+  expect(suggested(typed)).toMatch(new RegExp(`mean synod ${meant}( [^a-z,][^,]*)?\\?`)),
+);
 
 it.each([
   ['lease grant 60', 'etcdctl lease grant'],
@@ -152,13 +154,12 @@ it('suggests the command of another group only if it does the same job', () => {
     'cluster failover',
     'cluster log',
     'cluster node',
-    'host log',
     'lease add',
     'lease create',
+    'lease grant-permission',
     'node add-node',
     'node failover',
     'node health',
-    'node history',
     'node remove-node',
     'node replace-node',
   ]);

@@ -11,7 +11,7 @@ interface Phrase {
 }
 
 /** Parts that add nothing to a hyphenated word, as in "set-schedule". */
-const FILLERS = ['set', 'all'];
+const FILLERS = new Set(['set', 'all']);
 /** These commands are never suggested for a word that is only partly understood. */
 const REMOVAL = /\b(del|delete|remove|destroy|revoke|kill|abandon|down)\b/;
 const singular = (word: string) => word.replace(/s$/, '');
@@ -25,7 +25,11 @@ const didYouMean = (lines: string[]) => `Did you mean ${lines.map((line) => ['sy
 export function synopsisOf(command: Command): string {
   if (command.commands.length > 0 && command.options.length === 0)
     return [...pathOf(command), `{${command.commands.map((one) => one.name()).join('|')}}`].join(' ');
-  const args = command.usage().replace(/\[(options|command|cluster)\]/g, '').toUpperCase().split(' ');
+  const args = command
+    .usage()
+    .replace(/\[(options|command|cluster)\]/g, '')
+    .toUpperCase()
+    .split(' ');
   const options = command.options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
   return [...pathOf(command), ...args.filter(Boolean), ...options]
     .join(' ')
@@ -72,22 +76,22 @@ function meaningsOf(words: readonly string[]): Map<string, number> {
   ]);
 }
 
-const listedObjects = listedPhrases.flatMap(({ words: [object = [], verb] }) => (verb ? object : []));
-const listedAlone = listedPhrases.flatMap(({ words: [word = [], verb] }) => (verb ? [] : word));
+const listedObjects = new Set(listedPhrases.flatMap(({ words: [object = [], verb] }) => (verb ? object : [])));
+const listedAlone = new Set(listedPhrases.flatMap(({ words: [word = [], verb] }) => (verb ? [] : word)));
 
 /** `operands`: the words after `group`, of which the first is not one of its commands. */
 export function adviceOnWords(program: Command, group: Command, operands: readonly string[]): string | undefined {
   const [word = '', second = ''] = operands;
   const isTop = group === program;
   const isObject = (text: string) =>
-    namesOf(text).some((one) => listedObjects.includes(one) || subcommand(program, one)?.commands.length);
-  const parts = word.split('-').filter((one) => one === word || !FILLERS.includes(one));
+    namesOf(text).some((one) => listedObjects.has(one) || subcommand(program, one)?.commands.length);
+  const parts = word.split('-').filter((one) => one === word || !FILLERS.has(one));
   // In etcdctl, these verbs are followed by a key, even if that key is named "cluster".
   const isKeyNext = ['put', 'del'].includes(word) || group.name() === 'kv';
   // A verb may be followed by a name, whose parts mean nothing.
   const next = isKeyNext ? [] : [second, ...(isObject(word) ? second.split('-') : [])];
   const isViewing = isTop && ['get', 'list', 'show', 'describe'].includes(word);
-  const object = next.find((one) => isObject(one) || (isViewing && listedAlone.includes(singular(one))));
+  const object = next.find((one) => isObject(one) || (isViewing && listedAlone.has(singular(one))));
   // As in kubectl, "get hosts" lists them.
   const unknown = isViewing && object?.endsWith('s') ? ['list'] : [word, ...word.split('-')];
   const subject = parts.findLast(isObject) ?? (isTop ? object : group.name());

@@ -12,7 +12,10 @@ const lineOf = (command: Command) => ['synod', synopsisOf(command)].join(' ');
 export function suggestionFor(program: Command, { command, rest, words }: Respelled): string | null {
   const [word] = rest;
   if (word === undefined || word === 'help') return null;
-  const operands = rest.slice(0, [...rest, '-'].findIndex((one) => one.startsWith('-')));
+  const operands = rest.slice(
+    0,
+    [...rest, '-'].findIndex((one) => one.startsWith('-')),
+  );
   const args = command.registeredArguments;
   const hasSurplus = operands.length > args.length && !args.at(-1)?.variadic;
   const isGroup = command.commands.length > 0;
