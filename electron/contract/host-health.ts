@@ -118,7 +118,7 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
 export type HostHealth = z.infer<typeof hostHealthSchema>;
 
 export const cardColumns: Columns<Card> = {
-  card: (one) => one.name,
+  interface: (one) => one.name,
   bond: (one) => one.bond ?? '–',
   link: ({ link, isOutsideAggregator }) => (link === 'down' && isOutsideAggregator ? 'not aggregated' : link),
   speed: ({ link, speed, bestSpeed }) => {

@@ -50,9 +50,9 @@ export const certificateColumns = {
 
 export const expectationColumns: Columns<Expectation> = {
   expectation: (one) => one.name,
-  wanted: (one) => one.wanted,
-  seen: (one) => one.seen,
-  holds: (one) => holdsWord(one.holds),
+  expected: (one) => one.wanted,
+  observed: (one) => one.seen,
+  met: (one) => holdsWord(one.holds),
 };
 
 export const stepColumns: Columns<DrillOutcome['steps'][number]> = {

@@ -190,7 +190,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
 
 const incidentColumns: Columns<Incident> = {
   id: (one) => one.incidentId,
-  began: (one) => formatZonedTime(one.beganAtUnixMs),
+  started: (one) => formatZonedTime(one.beganAtUnixMs),
   lasted,
   level: (one) => one.level,
   what: ({ title, symptoms }) =>

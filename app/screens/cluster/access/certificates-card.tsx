@@ -107,7 +107,7 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
         data-testid="certificates"
         rows={data}
         columns={dateColumns}
-        classes={{ 'certificate of': 'w-full max-w-0 truncate', from: 'text-dim' }}
+        classes={{ certificate: 'w-full max-w-0 truncate', from: 'text-dim' }}
         figures={['left']}
       />
     </ScrollRegion>
@@ -115,7 +115,7 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
 }
 
 const dateColumns: Columns<ListedCertificate, ReactNode> = {
-  'certificate of': (one) => <span title={one.path}>{certificateColumns.certificate(one)}</span>,
+  certificate: (one) => <span title={one.path}>{certificateColumns.certificate(one)}</span>,
   from: ({ validity }) => validity && formatDate(validity.fromUnixMs),
   until: ({ validity }) => validity && formatDate(validity.untilUnixMs),
   left: (one) => (

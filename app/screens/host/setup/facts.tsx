@@ -43,7 +43,7 @@ function linesOf(hostId: string, facts: NonNullable<HostView['facts']>): readonl
     ['memory', memoryBytes === null ? null : formatBytes(memoryBytes)],
     ['home', `${facts.home}${homeFreeBytes === null ? '' : `, ${formatBytes(homeFreeBytes)} free`}`],
     ['services', facts.serviceManager === 'systemd' ? 'systemd' : "none; Synod's supervisor keeps nodes running"],
-    ['rights', facts.privilege],
+    ['privileges', facts.privilege],
     ['libc', facts.libc],
     ['machine id', facts.machineId],
     ['host id', hostId],
