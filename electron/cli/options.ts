@@ -13,7 +13,7 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 
 /** `what`: the kind of thing whose name `--confirm` takes. */
 export function consentOptions<What extends string>(what: What) {
-  const named = { [`--confirm <${what}>`]: 'like --yes, but only if this name matches the object being changed' };
+  const named = { [`--confirm <${what}>`]: 'confirm without a prompt by repeating the name of what is being changed' };
   return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
 }
 
