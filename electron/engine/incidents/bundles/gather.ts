@@ -8,13 +8,13 @@ import { networkOf } from '../../../contract/host-network.ts';
 import { hasCause, periodAround } from '../../../contract/incidents.ts';
 import { previewApply } from '../../changes/clusters/provisioning.ts';
 import type { ClusterContext } from '../../changes/install/host/context.ts';
-import { failureOf } from '../../state/failures/failure.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { explain } from '../causes/pure/explain.ts';
 import { AFTER_MS, BEFORE_MS } from '../causes/pure/facts.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../tracking/happenings.ts';
 import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
+import { readAttachments } from './attachments.ts';
 import { nodeFiles } from './node-files.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
@@ -109,18 +109,7 @@ async function presentState(parts: BundleParts, clusterId: string) {
     const { configuration, inspection } = nodeFiles(parts, cluster, member);
     wanted.set(`Configuration of ${member.name}`, configuration).set(`Data directory of ${member.name}`, inspection);
   }
-  const missing: string[] = [];
-  const found = await Promise.all(
-    [...wanted].map(async ([name, read]) => {
-      try {
-        return [{ name, content: await read() }];
-      } catch (error) {
-        missing.push(`${name}: ${failureOf(error).message}`);
-        return [];
-      }
-    }),
-  );
-  return { attachments: found.flat(), missing: missing.sort() };
+  return await readAttachments(wanted);
 }
 
 function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId: string) {

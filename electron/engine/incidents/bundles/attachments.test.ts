@@ -1,0 +1,19 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { readAttachments } from './attachments.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+test('a host that does not respond delays a bundle by at most a minute', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const reading = readAttachments(
+    new Map<string, () => Promise<unknown>>([
+      ['Plan', () => new Promise(() => {})],
+      ['Versions', async () => 5],
+    ]),
+  );
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(await reading).toEqual({
+    attachments: [{ name: 'Versions', content: 5 }],
+    missing: [expect.stringMatching(/^Plan: .*could not be read within/)],
+  });
+});
