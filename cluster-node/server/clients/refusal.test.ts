@@ -97,6 +97,15 @@ describe('as the meter counts them', () => {
     expect(mended.slice(189, 191).map((one) => one?.reason)).toEqual(['handshake', undefined]);
   });
 
+  test('one aborted handshake does not revive refusals at the connection limit', () => {
+    const found = during(60, (meter, second) => {
+      if (second < 20) meter.onHandshakeRefused('10.0.0.7', 'overLimit');
+      if (second === 47) meter.onHandshakeRefused('10.0.0.7', 'aborted');
+    });
+    expect(found[19]?.reason).toBe('connectionLimit');
+    expect(new Set(found.slice(31))).toEqual(new Set([null]));
+  });
+
   test('many clients that each call once a minute fail together, but not beside one that is served', () => {
     const pods = (meter: ClientMeter, second: number) =>
       call(meter, second % 60, second < 60 ? null : authErrors.userEmpty);

@@ -94,9 +94,9 @@ export class ClientMeter implements CallSink {
       }
     } else if (callOutcomes[outcome].isFailure) {
       client.lastFailure = { method: method.name, outcome };
-      client.standing.failed(nowMs);
+      client.standing.failed(outcome, nowMs);
       if (isClient) {
-        this.#standing.failed(nowMs);
+        this.#standing.failed(outcome, nowMs);
         this.#series.failed(outcome, nowMs, client.standing.servedAtMs !== null);
         this.lockouts.failed(call, outcome, nowMs);
       }
@@ -116,7 +116,7 @@ export class ClientMeter implements CallSink {
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
     // It is meant to be refused, so no client has failed.
     if (reason === 'revoked') return;
-    for (const one of [this.#standing, standing]) one.failed(this.nowMs());
+    for (const one of [this.#standing, standing]) one.failed(reason, this.nowMs());
     this.#series.failed(reason, this.nowMs(), false);
   }
 

@@ -6,6 +6,7 @@ import {
   outcomeNames,
   type Usage,
 } from '../../../shared/contract/clients/client-calls.ts';
+import { type FailureKind, GIVEN_UP_MS } from './failure-series.ts';
 
 const positions = new Map(outcomeNames.map((name, at) => [name, at]));
 
@@ -43,15 +44,18 @@ export class Standing {
   servedAtMs: number | null = null;
   failedAtMs: number | null = null;
   #failingSinceMs: number | null = null;
+  #lastKind: FailureKind | null = null;
 
   served(nowMs: number): void {
     this.servedAtMs = nowMs;
     this.#failingSinceMs = null;
   }
 
-  failed(nowMs: number): void {
-    if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > SERIES_GAP_MS)
-      this.#failingSinceMs = nowMs;
+  failed(kind: FailureKind, nowMs: number): void {
+    // Otherwise, one aborted handshake would revive a series of other refusals that has ended.
+    const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : GIVEN_UP_MS;
+    this.#lastKind = kind;
+    if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > maxGapMs) this.#failingSinceMs = nowMs;
     this.failedAtMs = nowMs;
   }
 

@@ -8,7 +8,7 @@ export const LONGEST_BACK_OFF_MS = 150_000;
 /** A client keeps failing if its first and its last failure are this far apart. */
 const LASTING_MS = 3000;
 /** It has given up after this long without a call. */
-const GIVEN_UP_MS = 10_000;
+export const GIVEN_UP_MS = 10_000;
 /** A client that backs off waits at most this many times as long as before. */
 const BACK_OFF_FACTOR = 2.5;
 /** A person who mistypes a password twice is no finding. */
