@@ -114,9 +114,10 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     ['/etcdserverpb.KV/Txn', txn],
     [
       '/etcdserverpb.KV/Compact',
-      unary({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) =>
-        change({ kind: 'compact', request }, call, responseOf('compact')),
-      ),
+      unary({ request: pb.CompactionRequest, response: pb.CompactionResponse }, (request, call) => {
+        call.counted.compactsAt = Number(request.revision);
+        return change({ kind: 'compact', request }, call, responseOf('compact'));
+      }),
     ],
   ];
 }

@@ -325,6 +325,7 @@ class StreamWatcher implements Watcher, Recipient {
   }
 
   onLost(compactedUpTo: number | null): void {
+    if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#parts.prefix, etcdErrors.compacted);
     // Without a revision, as etcd does.
     if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
     else this.#say({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });

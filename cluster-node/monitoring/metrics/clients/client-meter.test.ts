@@ -121,3 +121,20 @@ test('one slow kind of request takes one row, with its worst case and its time',
     { prefix: 'b/', tookMs: 80 },
   ]);
 });
+
+test('compactions are listed by client, and a repeated compaction is not counted as a failed read', () => {
+  const compact = new MethodMeter('/etcdserverpb.KV/Compact', { type: 'unary', isTimed: true });
+  const client = { address: '10.0.0.1', certificate: 'janitor', user: null };
+  const compaction = (compactsAt: number) =>
+    Object.assign(new CountedCall(meter, compact, { key: clientKey(client), client }), { compactsAt });
+  compaction(5).succeeded();
+  pass(5);
+  compaction(9).succeeded();
+  compaction(9).failed(etcdErrors.compacted);
+  call('api', { error: etcdErrors.compacted });
+  call('api', { error: etcdErrors.noSpace });
+  expect(trafficSchema.parse(meter.traffic(0))).toMatchObject({
+    compactions: [{ ...client, count: 2, revision: 9 }],
+    compactedCalls: 1,
+  });
+});

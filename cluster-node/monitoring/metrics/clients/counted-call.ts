@@ -36,6 +36,10 @@ export class CountedCall {
   isWrite: boolean;
   /** An operator's limit refuses the current request. */
   isLimited = false;
+  /** The revision at which the call compacts the history. null: it is not a compaction. */
+  compactsAt: number | null = null;
+  /** The current request failed because its revision was compacted. */
+  isCompacted = false;
   /** Not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
@@ -68,8 +72,9 @@ export class CountedCall {
 
   /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
   answered(error: EtcdError | null): void {
+    this.isCompacted = error?.message === etcdErrors.compacted.message;
     this.#count(error === null ? 'ok' : outcomeOf(error));
-    this.isLimited = false;
+    this.isLimited = this.isCompacted = false;
   }
 
   /** Negative for watches that have ended. */
@@ -86,6 +91,7 @@ export class CountedCall {
   failed(error: EtcdError): void {
     // A node that stops tells its streams to go on at another node.
     const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
+    this.isCompacted = error.message === etcdErrors.compacted.message;
     this.#end(error.code, isSentOn ? 'cancelled' : outcomeOf(error));
   }
 

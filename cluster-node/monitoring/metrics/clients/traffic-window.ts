@@ -6,7 +6,13 @@ import {
   type HandshakeCounts,
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
-import { bytesOf, type NotedRequest, ranked, type Traffic } from '../../../shared/contract/clients/traffic.ts';
+import {
+  bytesOf,
+  type Compactions,
+  type NotedRequest,
+  ranked,
+  type Traffic,
+} from '../../../shared/contract/clients/traffic.ts';
 import type { CountedCall, KeyedClient } from './counted-call.ts';
 import { Standing, UsageCounter } from './counter.ts';
 
@@ -20,6 +26,7 @@ const others: KeyedClient = { key: clientKey(everybodyElse), client: everybodyEl
 class ClientCounter extends UsageCounter {
   readonly refusedHandshakes: HandshakeCounts = {};
   lastFailure: ClientUsage['lastFailure'] = null;
+  compactions: Compactions | null = null;
   readonly client: Client;
   readonly standing: Standing;
 
@@ -70,6 +77,7 @@ export class TrafficWindow {
   readonly #prefixes = new Map<string | null, UsageCounter>();
   readonly #slowest = new WorstRequests();
   readonly #largest = new WorstRequests();
+  #compactedCalls = 0;
 
   /** `standings`, by `clientKey`, outlast the window. */
   constructor(beganAtMs: number, standings: Map<string, Standing>) {
@@ -101,6 +109,9 @@ export class TrafficWindow {
       const hasRow = this.#prefixes.size < MOST_ROWS || this.#prefixes.has(prefix);
       rowOf(this.#prefixes, hasRow ? prefix : null).add(outcome, receivedBytes, sentBytes);
     }
+    if (call.isCompacted && call.compactsAt === null) this.#compactedCalls += 1;
+    if (call.compactsAt !== null && outcome === 'ok')
+      client.compactions = { ...client.client, count: (client.compactions?.count ?? 0) + 1, revision: call.compactsAt };
     if (outcome === null || outcome === 'limited' || !method.isTimed) return client;
     const tookMs = nowMs - call.startedAtMs;
     if (this.#slowest.wants(call, tookMs)) this.#slowest.offer(call, tookMs, { outcome, atMs: nowMs });
@@ -127,6 +138,8 @@ export class TrafficWindow {
       prefixes: [...this.#prefixes].map(([prefix, counter]) => ({ prefix, ...counter.read() })),
       slowest: this.#slowest.read(nowMs),
       largest: this.#largest.read(nowMs),
+      compactions: [...this.#clients.values()].flatMap(({ compactions }) => compactions ?? []),
+      compactedCalls: this.#compactedCalls,
     };
   }
 }

@@ -49,8 +49,19 @@ export const trafficListsSchema = z.object({
   holdings: z.array(holdingSchema).optional(),
 });
 
+/** How often a client compacted the history, and the highest revision at which it did so. */
+const compactionsSchema = clientSchema.extend({ count: z.number(), revision: z.number() });
+export type Compactions = z.infer<typeof compactionsSchema>;
+
 /** Covers the `spanMs` that end at `atUnixMs`. */
-export const trafficSchema = trafficListsSchema.extend({ atUnixMs: z.number(), spanMs: z.number() });
+export const trafficSchema = trafficListsSchema.extend({
+  atUnixMs: z.number(),
+  spanMs: z.number(),
+  /** Missing if there were none, and for nodes of earlier releases. */
+  compactions: z.array(compactionsSchema).optional(),
+  /** Watches and reads that failed because their revision was compacted. Missing in the same cases. */
+  compactedCalls: z.number().optional(),
+});
 export type Traffic = z.infer<typeof trafficSchema>;
 
 /** The current keys with their values, without history. Largest first. */
@@ -112,6 +123,16 @@ export function mergeClients(rows: readonly ClientUsage[]): ClientUsage[] {
   return merged(rows, clientKey, addClients);
 }
 
+/** One row for each client, the most frequent first. */
+export function mergeCompactions(rows: readonly Compactions[]): Compactions[] {
+  const add = (a: Compactions, b: Compactions) => ({
+    ...a,
+    count: a.count + b.count,
+    revision: Math.max(a.revision, b.revision),
+  });
+  return ranked(merged(rows, clientKey, add), ({ count }) => count);
+}
+
 function worstOf(requests: readonly NotedRequest[], by: (request: NotedRequest) => number): NotedRequest[] {
   const kindOf = ({ client, method, prefix }: NotedRequest) => JSON.stringify([clientKey(client), method, prefix]);
   return merged(ranked(requests, by), kindOf, (worst) => worst);
@@ -126,6 +147,8 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     parts.flatMap((part) => part[list].map((one) => ({ ...one, agoMs: one.agoMs + atUnixMs - part.atUnixMs })));
   const methods = parts.flatMap((part) => part.methods);
   const prefixes = parts.flatMap((part) => part.prefixes);
+  const compactions = mergeCompactions(parts.flatMap((part) => part.compactions ?? [])).slice(0, most);
+  const compactedCalls = parts.reduce((sum, part) => sum + (part.compactedCalls ?? 0), 0);
   return {
     atUnixMs,
     spanMs: atUnixMs - fromUnixMs,
@@ -140,6 +163,8 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     ),
     slowest: worstOf(requests('slowest'), ({ tookMs }) => tookMs).slice(0, most),
     largest: worstOf(requests('largest'), bytesOf).slice(0, most),
+    ...(compactions.length > 0 && { compactions }),
+    ...(compactedCalls > 0 && { compactedCalls }),
     ...(parts.some(({ holdings }) => holdings) && { holdings: topHoldings(peakHoldings(holdingsIn(parts)), most) }),
   };
 }

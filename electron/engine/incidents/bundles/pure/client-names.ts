@@ -25,6 +25,7 @@ export function withoutClientNames(facts: Facts): Facts {
     ...traffic,
     clients: traffic.clients.map(disguised),
     ...(traffic.holdings && { holdings: traffic.holdings.map(disguised) }),
+    ...(traffic.compactions && { compactions: traffic.compactions.map(disguised) }),
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });

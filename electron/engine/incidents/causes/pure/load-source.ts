@@ -22,14 +22,14 @@ const MAX_ADVISED_RATE = 100;
 
 type Row = Traffic['clients'][number];
 
-export interface Source {
+export interface Source<One extends Client = Row> {
   /** Selects it in a limit. */
   readonly name: string;
-  readonly rows: readonly Row[];
+  readonly rows: readonly One[];
 }
 
 /** The application that has more than half of the total. It is named with its address if one address has nearly all. */
-export function mainSource(rows: readonly Row[], by: (row: Row) => number): Source | null {
+export function mainSource<One extends Client>(rows: readonly One[], by: (row: One) => number): Source<One> | null {
   const named = rows.filter(({ address }) => address !== '');
   for (const [application, same] of Map.groupBy(named, (row) => applicationOf(row) || row.address)) {
     if (total(same, by) <= total(rows, by) / 2) continue;

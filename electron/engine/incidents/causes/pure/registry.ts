@@ -22,6 +22,7 @@ import { failed } from './rules/failed.ts';
 import { failover } from './rules/failover.ts';
 import { faultInjected } from './rules/fault-injected.ts';
 import { filesUnusable } from './rules/files-unusable.ts';
+import { historyCompacted } from './rules/history-compacted.ts';
 import { hostRestarted } from './rules/host-restarted.ts';
 import { killed } from './rules/killed.ts';
 import { largePacketsLost } from './rules/large-packets-lost.ts';
@@ -74,6 +75,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   failover,
   quotaReached,
   clientHoarding,
+  historyCompacted,
   alarmActivated,
   certificatesExpired,
   clientPortBlocked,

@@ -115,3 +115,17 @@ test.each([
   record(20, [sent('api', method, { receivedBytes })]);
   expect(sentence().includes('api at')).toBe(isBlamed);
 });
+
+test.each([
+  ['often at the newest revision', { count: 20, revision: 1030 }, 'historyCompacted', 'janitor at 10.0.0.7 0'],
+  ['often at an old revision', { count: 20, revision: 700 }, 'requestRefused', 'api at 10.0.0.7 1'],
+  ['once', { count: 1, revision: 1030 }, 'requestRefused', 'api at 10.0.0.7 1'],
+])('watches fail beside a client that compacts %s', (_, compacted, cause, limit) => {
+  for (const [second, sample] of node(2).samples.entries()) sample.revision = 1000 + second;
+  suffer([2], { rejectedCalls: 90 });
+  record(30, [sent('api', 'Watch/Watch', { calls: { rejected: 900 } })]);
+  Object.assign(node(2).traffic![0]!, { compactedCalls: 900, compactions: [{ ...client('janitor'), ...compacted }] });
+  expect(named()).toEqual([cause]);
+  expect(advised()).toEqual([`limitClient ${limit}`]);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('janitor');
+});
