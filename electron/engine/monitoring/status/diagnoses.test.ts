@@ -83,6 +83,8 @@ it('names a slow disk with its figure', () => {
   expect(diagnosed({}, { observations })[0]?.cause).toBe(
     'node-2 on host-2 has a slow disk: the median sync takes 310 ms.',
   );
+  observations.set(nodeIdOf(3), { ...observations.get(nodeIdOf(3))!, slowSyncMs: 600 });
+  expect(diagnosed({}, { observations })[0]?.nextStep).toContain('host-2 and host-3 have in common');
 });
 
 it('puts expired certificates first, and those that expire soon last', () => {
@@ -108,4 +110,11 @@ it.each([
   expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
     slot === 2 ? /^Heal/ : /^Find/,
   );
+});
+
+it('does not blame a firewall for a node that is cut off while it stalls', () => {
+  const step = (eventLoopLagMs: number) =>
+    diagnosed({ change: { 3: { sample: { ...alone.sample, eventLoopLagMs } } } })[0]?.nextStep;
+  expect(step(5)).toContain('firewalls');
+  expect(step(600)).toContain('CPU and memory of host-3');
 });

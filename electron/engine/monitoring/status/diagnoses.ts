@@ -25,6 +25,7 @@ import {
 } from './next-steps.ts';
 import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
 import { holdingFaults } from './observed-cluster.ts';
+import { adviceForSharedStorage } from './shared-storage.ts';
 import { verdictOf } from './verdict.ts';
 import { adviceForHolders } from './holder-advice.ts';
 import type { Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
@@ -134,6 +135,12 @@ function reasonIn(finding: Finding): Reason {
 
 function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Advice | null {
   if (condition === 'nodeMissing') return adviceWhileMissing(status, member);
+  if (condition === 'diskSlow') {
+    const slow = status.members.filter(({ nodeId }) =>
+      verdictOf(status).findings.some((one) => one.condition === condition && one.node?.nodeId === nodeId),
+    );
+    return adviceForSharedStorage(slow.map((one) => hostOf(status, one)));
+  }
   if (node?.absence === 'exited' || node?.absence === 'stopped')
     return (
       adviceWhileDown(status, member, member.service?.exitReason) ??

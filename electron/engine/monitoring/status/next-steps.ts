@@ -1,4 +1,5 @@
 /** What mends each trouble that the observations show. Failures and views take their advice from here, so it follows from the cause. Pure. */
+import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
@@ -215,7 +216,7 @@ export function adviceUnder(
   );
 }
 
-/** For a node that is cut off. null: no alarm says why. */
+/** For a node that is cut off. null: neither an alarm nor a stall says why. */
 export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
   const steps = status.members.flatMap((one) =>
     (one.sample?.activeAlarms ?? [])
@@ -224,7 +225,12 @@ export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): 
       )
       .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
   );
-  return steps[0] ?? null;
+  if (steps[0] || (member.sample?.eventLoopLagMs ?? 0) < LONG_PAUSE_MS) return steps[0] ?? null;
+  const names = namesOf(status, member);
+  return advice(
+    `${member.name} is stalling, so it may miss heartbeats. Check the CPU and memory of ${names.host} and their limits, and then the network.`,
+    { kind: 'showHost', ...names },
+  );
 }
 
 /** For a node that does not report. null: its host gives no sign of life, so power and network are to be checked. */
@@ -237,7 +243,10 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
     return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
   if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
-  return advice(`${names.host} is up. Check its SSH server and the network path from this console.`, showHost);
+  return advice(
+    `${names.host} is up. Check its SSH server and the network path from this console. A lack of CPU or memory can also keep it from responding.`,
+    showHost,
+  );
 }
 
 /** The steps for the known causes, or else `otherwise`. */

@@ -26,6 +26,8 @@ const SHORTEST_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
+/** Fewer timeouts may be those of a client with a short deadline. */
+const MIN_TIMEOUTS = { count: 10, ms: 10_000 };
 /** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
 const WEIGHED_MS = 60_000;
 
@@ -54,7 +56,7 @@ export function effectOf(
     ),
   );
   const score = (effect: Effect) => effect.weight * Math.min(WEIGHED_MS, Math.max(1, sharedMs(effect, asked)));
-  const [worst = null] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts, asked)]
+  const [worst = null] = [...stops(facts), ...harms, ...failures(facts), ...timeouts(facts), ...slowness(facts, asked)]
     .filter((effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)))
     .sort((a, b) => score(b) - score(a) || lengthOf(b) - lengthOf(a));
   return worst;
@@ -151,6 +153,20 @@ function failures(facts: IndexedFacts): Effect[] {
     isHarm: false,
     link: chart(facts, 'writesPerSecond'),
   }));
+}
+
+/** A request whose client has given up shows neither in the commit latency nor as a failed write. */
+export function timeouts(facts: IndexedFacts): Effect[] {
+  const count = ({ timedOutCalls }: Sample) => timedOutCalls;
+  return episodesOf(facts.samples.filter(count), PATIENCE_MS)
+    .filter((episode) => lengthOf(episode) >= MIN_TIMEOUTS.ms && total(episode.parts, count) >= MIN_TIMEOUTS.count)
+    .map((episode) => ({
+      ...periodOf(episode),
+      text: 'Some requests timed out',
+      weight: weights.oneClient,
+      isHarm: false,
+      link: chart(facts, 'failedCallsPerSecond'),
+    }));
 }
 
 /** The episode in which commits lost the most time. */

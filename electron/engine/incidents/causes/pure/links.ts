@@ -85,6 +85,12 @@ export function badEpisodes(
       const isTelling = pauseMs < Math.max(MOST_PAUSE_MS, (report.silentMs ?? 0) / 3);
       return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
     });
+  // The newest report may end after the sender's record. It cannot begin an episode, but shows that one has not ended.
+  const endUnixMs = sender.samples.at(-1)?.toUnixMs ?? 0;
+  const newest = reports.findLast(({ fromUnixMs }) => fromUnixMs < endUnixMs);
+  const last = readings.at(-1);
+  if (last && newest && newest.toUnixMs > endUnixMs && overlap(widened(last, RESEND_MS), newest) && isBad(newest, 0))
+    readings.push({ ...newest, toUnixMs: endUnixMs, pauseMs: last.pauseMs });
   return episodesOf(readings).map((episode) => ({ sender, receiver, ...episode }));
 }
 

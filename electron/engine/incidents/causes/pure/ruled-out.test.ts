@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { explain } from './explain.ts';
-import { calmDown, facts, hear, named, node, suffer } from './records-under-test.ts';
+import { calmDown, end, facts, hear, named, node, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
@@ -58,4 +58,13 @@ test('coarse samples rule out only what their peaks would show, and give approxi
 test('stalls in a full control group are blamed on memory', () => {
   suffer([1], { cgroupMemoryRatio: 1.02, longestPauseMs: 700, lateMs: 800, commitP99Ms: 900 });
   expect(named()).toEqual(['memoryPressure 1']);
+});
+
+test('memory is not ruled out for a node that froze until its watchdog fired', () => {
+  end(2, 'failed', { exitReason: 'watchdog' });
+  expect(ruledOut()).not.toContain('memoryPressure');
+  node(2).samples[22]!.cgroupMemoryRatio = 0.4;
+  expect(explain(facts).notKnown.join()).toContain('node-2 has a memory limit');
+  node(2).samples[20]!.cgroupMemoryRatio = 0.95;
+  expect(named()[0]).toBe('memoryPressure 2');
 });

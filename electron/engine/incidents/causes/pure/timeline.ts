@@ -3,9 +3,9 @@ import type { Report } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { capitalized } from '../../../../contract/post-mortem.ts';
 import type { Named } from './cause.ts';
-import { commitMs, type Effect } from './effect.ts';
+import { commitMs, type Effect, timeouts } from './effect.ts';
 import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap } from './periods.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest } from './statistics.ts';
 import { duration, lasted, namesOf } from './words.ts';
@@ -97,7 +97,9 @@ function endOf(facts: IndexedFacts, one: Named): Line[] {
 function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): Line[] {
   const isOver = (period: Period) => !facts.goesOn(period) && !facts.isCut(endingAt(period.toUnixMs, 0));
   const served =
-    effect && isOver(effect)
+    effect &&
+    isOver(effect) &&
+    !timeouts(facts).some((one) => overlap(one, effect) && facts.goesOn(widened(one, NEAR_MS)))
       ? [
           line(
             'recovery',

@@ -1,12 +1,17 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { FULL_DISK_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
-import { type Cause, hostSeries, inChart, inJournal } from '../cause.ts';
+import { type Cause, type Found, hostSeries, inChart, inJournal } from '../cause.ts';
+import { neighbourOf, remarks } from '../culprits.ts';
 import { endings } from '../endings.ts';
-import { atWorst, type NodeFacts } from '../facts.ts';
-import { episodesOf, periodOf } from '../periods.ts';
+import { atWorst, type NodeFacts, type Sample } from '../facts.ts';
+import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { signAbove, signOnHost } from '../signs.ts';
 import { percent } from '../words.ts';
+
+const NO_SPACE_RATIO = 0.995;
+/** The writes that fill a disk also slow it down, so growth of this size within this time is part of the cause. */
+const FILLING = { ratio: 0.01, ms: 60_000 };
 
 const mend = ({ hostName }: NodeFacts) =>
   advice(`Free up space on the data disk of ${hostName}, but do not delete anything in the data directory.`, {
@@ -31,6 +36,7 @@ export const diskFull: Cause = {
         ],
       })),
     ),
+    ...facts.nodes.flatMap(filledUp),
   ],
   sign: (facts) =>
     signAbove(facts, ({ diskUsedRatio }) => diskUsedRatio, {
@@ -44,3 +50,30 @@ export const diskFull: Cause = {
       (ratio) => `Every log had enough space; the fullest disk was ${percent(ratio)} used.`,
     ),
 };
+
+const usedRatio = ({ diskUsedRatio }: Sample) => diskUsedRatio ?? 0;
+
+/** The disk ran out of space, but the log could still write to the space that it had allocated. */
+function filledUp(node: NodeFacts): Found[] {
+  const { samples, reports, name, hostName } = node;
+  return episodesOf(samples.filter((sample) => usedRatio(sample) >= NO_SPACE_RATIO)).flatMap((episode) => {
+    const [first, ...later] = during(samples, endingAt(episode.fromUnixMs + 1, FILLING.ms));
+    if (!first?.diskUsedRatio || usedRatio(first) >= NO_SPACE_RATIO) return [];
+    const { fromUnixMs } = later.find((sample) => usedRatio(sample) >= usedRatio(first) + FILLING.ratio) ?? episode;
+    // The flight record stops until there is space again.
+    const next = samples.find(({ toUnixMs }) => toUnixMs > episode.toUnixMs);
+    const period = { fromUnixMs, toUnixMs: next?.fromUnixMs ?? node.readAtUnixMs };
+    if ([...samples, ...reports].some((one) => one.isDiskFull && overlap(one, period))) return [];
+    const growth = `rose from ${percent(first.diskUsedRatio)} to ${percent(1)}`;
+    return {
+      ...period,
+      nodes: [node],
+      text: `${name}'s disk on ${hostName} filled up`,
+      remark: remarks(`its usage ${growth}`, neighbourOf(node, period, 'disk')),
+      advice: mend(node),
+      evidence: [
+        inChart(period, hostSeries(node, 'diskUsedRatio'), `Used space on the data disk on ${hostName} ${growth}.`),
+      ],
+    };
+  });
+}

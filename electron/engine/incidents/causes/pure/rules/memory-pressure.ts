@@ -1,5 +1,6 @@
 /** A node stalled while its control group or its host had no memory left. The kernel then reclaims or throttles. */
 import { FULL_MEMORY_RATIO, LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
@@ -38,14 +39,28 @@ export function signOfFullMemory(facts: IndexedFacts): string | null {
   return (
     signAbove(facts, (one) => one.cgroupMemoryRatio, used(FULL_CGROUP_RATIO, "its control group's memory")) ??
     signAbove(facts, (one) => one.memoryUsedRatio, used(FULL_MEMORY_RATIO, "its host's memory")) ??
-    signAbove(facts, (one) => one.heapUsedRatio, used(FULL_HEAP_RATIO, 'its heap'))
+    signAbove(facts, (one) => one.heapUsedRatio, used(FULL_HEAP_RATIO, 'its heap')) ??
+    signOfLimit(facts)
   );
+}
+
+const watchdogExits = ({ absences }: NodeFacts) => absences.filter(({ exitReason }) => exitReason === 'watchdog');
+
+/** A frozen node measures nothing, and its memory is free again after a restart. */
+const wasFrozen = (node: NodeFacts, period: Period) =>
+  [node.standstill ?? [], watchdogExits(node)].flat().some((freeze) => overlap(freeze, period));
+
+function signOfLimit(facts: IndexedFacts): string | null {
+  const node = facts.nodes.find(
+    (one) => wasFrozen(one, facts) && one.samples.some((sample) => sample.cgroupMemoryRatio),
+  );
+  return node ? `${node.name} has a memory limit, and could not measure its usage while it was frozen` : null;
 }
 
 /** null: a node did not measure its control group, or could measure nothing while it stalled. */
 export function memoryInUse(facts: IndexedFacts): string | null {
   const isBlind =
-    facts.nodes.some(({ standstill }) => standstill && overlap(standstill, facts)) ||
+    facts.nodes.some((node) => wasFrozen(node, facts)) ||
     facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= BLIND_MS);
   const host = atWorst(facts, (one) => one.memoryUsedRatio, percent);
   const group = atWorst(
@@ -67,6 +82,10 @@ function stallsOf(node: NodeFacts): Found[] {
   });
   const last = samples.at(-1);
   if (standstill && last && isFull(last)) stalls.push({ ...standstill, full: last });
+  for (const exit of watchdogExits(node)) {
+    const before = samples.findLast(({ fromUnixMs }) => fromUnixMs < exit.fromUnixMs);
+    if (before && isFull(before)) stalls.push({ ...periodOf(exit), full: before });
+  }
   return episodesOf(stalls, BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
     const isGroup = parts.some(({ full }) => isGroupFull(full));
     const ratio = highest(parts, ({ full }) => (isGroup ? full.cgroupMemoryRatio : full.memoryUsedRatio));

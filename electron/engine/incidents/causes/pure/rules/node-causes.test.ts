@@ -179,3 +179,41 @@ test.for([false, true])('power is to be checked only if the host does not answer
   hear(2, nothing);
   expect(explain(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
 });
+
+test('disks that are slow together get one next step', () => {
+  const steps = () => [...new Set(explain(facts).causes.map(({ nextStep }) => nextStep))];
+  suffer([1], { fsyncP50Ms: 600, commitP99Ms: 900 });
+  expect(steps()).toEqual([expect.stringContaining('replace node-1')]);
+  suffer([2, 3], { fsyncP50Ms: 600 });
+  expect(steps()).toEqual([expect.stringContaining('db1, db2 and db3 have in common')]);
+});
+
+test('a disk that fills up accounts for its slow syncs, unlike a disk that was always full', () => {
+  suffer([1], { fsyncP50Ms: 400, commitP99Ms: 500, diskUsedRatio: 0.8 });
+  node(1).samples.length = 33;
+  for (const sample of node(1).samples.slice(31)) sample.diskUsedRatio = 1;
+  expect(named()).toEqual(['diskFull 1']);
+  expect(explain(facts).causes[0]?.text).toContain('until now');
+  for (const sample of node(1).samples) sample.diskUsedRatio = 1;
+  expect(named()).toEqual(['slowDisk 1']);
+});
+
+test('a one-way cut has not ended just because the records end at different moments', () => {
+  hear(1, nothing, [2]);
+  for (const one of facts.nodes) Object.assign(one, { samples: one.samples.slice(0, 31), readAtUnixMs: at(31) });
+  for (const sample of node(2).samples) sample.atUnixMs += 400;
+  expect(explain(facts).causes).toMatchObject([{ cause: 'linkCut', text: expect.stringContaining('until now') }]);
+});
+
+test('requests that keep timing out are an effect, although no commit was slow', () => {
+  suffer([2], { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
+  expect(explain(facts).report?.title).toBe('Some requests timed out: node-2 starved of CPU');
+});
+
+test('the effect on clients has not ended while their requests still time out', () => {
+  const timeline = () => JSON.stringify(explain({ ...facts, toUnixMs: at(60) }).report?.timeline);
+  suffer([2], { hasQuorum: 0 });
+  expect(timeline()).toContain('effect on clients ended');
+  for (const sample of node(2).samples.slice(21)) sample.timedOutCalls = 3;
+  expect(timeline()).not.toContain('effect on clients ended');
+});

@@ -92,6 +92,6 @@ const busy = ({ name }: NodeFacts) => ({
 
 const mend = (node: NodeFacts) =>
   advice(
-    `Find out what is suspending processes on ${node.hostName}: a signal, swapping, or a pause or migration of the machine.`,
+    `Find out what is suspending processes on ${node.hostName}: a signal, a memory limit, swapping, or a pause or migration of the machine.`,
     showLog(node),
   );

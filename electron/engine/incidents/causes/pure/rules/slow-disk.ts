@@ -7,6 +7,7 @@ import {
   SLOW_SYNC_MS,
 } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
+import { adviceForSharedStorage } from '../../../../monitoring/status/shared-storage.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
@@ -20,7 +21,7 @@ import {
   type Sample,
   standsOut,
 } from '../facts.ts';
-import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { during, type Episode, episodesOf, lengthOf, periodOf, sharedMs, widened } from '../periods.ts';
 import { signAbove } from '../signs.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
@@ -55,10 +56,19 @@ export const slowDisk: Cause = {
   brief: (nodes) => `slow disk on ${nodes}`,
   find: (facts) => {
     const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
-    return facts.nodes.flatMap((node) => [
-      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
-      ...unrecorded(node),
-    ]);
+    const byNode = facts.nodes.map((node) =>
+      [
+        ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+        ...unrecorded(node),
+      ].sort((a, b) => a.fromUnixMs - b.fromUnixMs),
+    );
+    return byNode.flat().map((one) => {
+      const together = byNode
+        .flatMap((own) => during(own, one))
+        .filter((other) => sharedMs(one, other) > lengthOf(one) / 2);
+      const hosts = together.flatMap(({ nodes }) => nodes.map(({ hostName }) => hostName));
+      return { ...one, advice: adviceForSharedStorage(hosts) ?? one.advice };
+    });
   },
   sign: (facts) =>
     signAbove(facts, ({ longestSyncMs }) => longestSyncMs, {
