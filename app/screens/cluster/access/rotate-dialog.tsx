@@ -90,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="Clients with old certificates are refused afterwards. Without this option, Synod only updates the hosts that the replacement skipped earlier."
+        hint="Clients with old certificates are refused afterwards. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier."
         checked={finish}
         onChange={setFinish}
       />

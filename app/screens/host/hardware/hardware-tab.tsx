@@ -18,7 +18,7 @@ import { SectionCard } from './section-card.tsx';
 export function HardwareTab(props: { host: HostView; details: HostHealth | null; onAccepted: () => void }) {
   const { host, details, onAccepted } = props;
   if (isUnsampled(host) && !details?.hardware)
-    return <p className="text-dim">Drives, temperatures, memory and RAID are read once {host.name} has a node.</p>;
+    return <p className="text-dim">Hardware health is shown after you install a node on {host.name}.</p>;
   if (details === null) return <p className="text-dim">Loading the hardware of {host.name}…</p>;
   const { hardware, hardwareAtUnixMs: at } = details;
   return (
