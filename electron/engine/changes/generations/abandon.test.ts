@@ -29,10 +29,10 @@ it('needs the disks of all nodes, and names a way on without them', () => {
 it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
-      ({ title }) => /^(Look|Refuse(?= to lose)|Stop|Put)/.exec(title)?.[0] ?? [],
+      ({ title }) => /^(Check(?= for new)|Refuse(?= to lose)|Stop|Restore)/.exec(title)?.[0] ?? [],
     );
-  expect(stages(false)).toEqual(['Look', 'Refuse', 'Stop', 'Look', 'Refuse', 'Put']);
-  expect(stages()).toEqual(['Put']);
+  expect(stages(false)).toEqual(['Check', 'Refuse', 'Stop', 'Check', 'Refuse', 'Restore']);
+  expect(stages()).toEqual(['Restore']);
 });
 
 it('is refused before its first change once the generation has served', async () => {
@@ -61,8 +61,8 @@ it('puts back and starts the nodes that were not fenced only if the generation h
       ?.run(work);
     return asked;
   };
-  expect(await nodesOf('Put', {})).toEqual(['n-1', 'n-2']);
-  expect(await nodesOf('Put', { hasServed: false })).toEqual(['n-1', 'n-2', 'n-3']);
+  expect(await nodesOf('Restore', {})).toEqual(['n-1', 'n-2']);
+  expect(await nodesOf('Restore', { hasServed: false })).toEqual(['n-1', 'n-2', 'n-3']);
   expect(await nodesOf('Start', { hasServed: false })).toEqual(['n-1', 'n-3']);
 });
 
@@ -72,5 +72,5 @@ it('shows a stop only if the generation has begun', () => {
       .map((line) => line.split(' ')[0])
       .join(),
   );
-  expect(verbs).toEqual(['put,start', 'stop,put,start']);
+  expect(verbs).toEqual(['restore,start', 'stop,restore,start']);
 });

@@ -189,7 +189,9 @@ describe('the hash of a plan', () => {
     const [before, after] = [new HostUnderTest(), new HostUnderTest()];
     after.entry('/etc/synod', 'folder');
     expect(text(after)).not.toBe(text(before));
-    expect(whatChanged([planned(before)], [planned(after)])).toBe('db1: /etc/synod was absent, is folder ops:ops 644');
+    expect(whatChanged([planned(before)], [planned(after)])).toBe(
+      'db1: /etc/synod was absent, is now folder ops:ops 644',
+    );
   });
 });
 
