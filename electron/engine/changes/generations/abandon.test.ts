@@ -29,7 +29,7 @@ it('needs the disks of all nodes, and names a way on without them', () => {
 it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
-      ({ title }) => /^(Check(?= for new)|Refuse(?= to lose)|Stop|Restore)/.exec(title)?.[0] ?? [],
+      ({ title }) => /^(Check(?=.* writes)|Refuse(?= to lose)|Stop|Restore)/.exec(title)?.[0] ?? [],
     );
   expect(stages(false)).toEqual(['Check', 'Refuse', 'Stop', 'Check', 'Refuse', 'Restore']);
   expect(stages()).toEqual(['Restore']);
