@@ -59,7 +59,7 @@ export const metricLooks = {
   fsyncP99Ms: {
     ...p99,
     title: 'Disk sync',
-    limit: { value: SLOW_SYNC_MS, text: `slow from a median of ${SLOW_SYNC_MS} ms` },
+    limit: { value: SLOW_SYNC_MS, text: `slow if the median reaches ${SLOW_SYNC_MS} ms` },
   },
   databaseBytes: { ...size, title: 'Database size' },
   quotaUsedRatio: { ...full(FULL_QUOTA_RATIO, 'warning'), title: 'Quota used' },

@@ -13,6 +13,6 @@ export function failureOf(error: unknown): Failure {
     command: null,
     exitCode: null,
     stderr: null,
-    nextStep: 'Check the state on the screen. If the change did not happen, try again.',
+    nextStep: 'Check whether the screen shows the change. If the change did not happen, try again.',
   };
 }

@@ -42,7 +42,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   adoptCluster: ['“Adopt a cluster from its hosts” is in the menu under', 'fleet'],
   exportKeys: EXPORT,
   saveKeys: EXPORT,
-  importKeys: ['“Import keys from another console” is in the menu under', 'fleet'],
+  importKeys: ['“Import a CA key from another console” is in the menu under', 'fleet'],
   rotateCertificates: CERTIFICATES,
   replaceAuthority: CERTIFICATES,
   replaceLostAuthority: CERTIFICATES,

@@ -100,7 +100,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     ['cluster', 'adopt', '--host', host, ...option('--authority', authority)],
   ],
   exportKeys: ({ cluster }) => [
-    'To export the keys on the other console',
+    'To export the CA key on the other console',
     ['cluster', 'export-keys', cluster, '--out', 'FILE'],
   ],
   importKeys: () => ['To import the keys on this console', ['cluster', 'import-keys', 'FILE']],

@@ -66,7 +66,7 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       {!adopted.hasKey && (
         <p className="text-dim">
           The CA key is not on this console. You can monitor, restart, fail over and destroy the cluster. For everything
-          else, export the keys on the other console and import them here.
+          else, export the CA key on the other console and import it here.
         </p>
       )}
     </div>

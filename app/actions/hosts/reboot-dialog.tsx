@@ -56,7 +56,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         onChange={(event) => setCommand(event.target.value)}
       />
       <div className="grid grid-cols-2 gap-3">
-        <TextField label="Maintenance time per host" hint="also the timeout for the command" {...turn.field} />
+        <TextField label="Maintenance time per host" hint="your command must finish within this time" {...turn.field} />
         <TextField
           label="Maximum wait"
           hint="for the maintenance lock, for the host to boot, and for its nodes to catch up"

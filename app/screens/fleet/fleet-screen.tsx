@@ -160,7 +160,7 @@ function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choic
       <MenuItem {...item('applyFile')}>Open a cluster file…</MenuItem>
       <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
       <MenuItem {...item('adopt', !props.hasHosts)}>Adopt a cluster from its hosts…</MenuItem>
-      <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>
+      <MenuItem {...item('importKeys')}>Import a CA key from another console…</MenuItem>
       <MenuItem {...item('cas')}>Company CAs…</MenuItem>
       <MenuItem {...item('rebootHosts', !props.hasHosts)}>Reboot hosts…</MenuItem>
       {props.hasLab && (

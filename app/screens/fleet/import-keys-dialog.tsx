@@ -14,7 +14,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
   const choose = async (file: File | undefined) => {
     setSealed(null);
     const isRight = file !== undefined && file.size > 0 && file.size <= MOST_BYTES;
-    setProblem(file === undefined || isRight ? null : 'this is not a file of exported keys');
+    setProblem(file === undefined || isRight ? null : 'this file is not an exported CA key');
     if (isRight) setSealed(decodeText(new Uint8Array(await file.arrayBuffer())));
   };
   return (

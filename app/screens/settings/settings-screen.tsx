@@ -78,7 +78,7 @@ function ThisConsole() {
     text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
   return (
     <Card title="This console" testId="about">
-      <Setting name="Version" hint="The nodes and agents that this console installs have the same version.">
+      <Setting name="Version" hint="This console installs the same version of Synod on the hosts.">
         {said(last?.engineVersion)}
       </Setting>
       <Setting

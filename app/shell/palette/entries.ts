@@ -78,7 +78,7 @@ export function entriesOf(
     ...(hasHosts ? [dialog({ name: 'adopt' }, 'Adopt a cluster found on hosts', 'fleet', 'take over')] : []),
     dialog({ name: 'applyFile' }, 'Open a cluster file', 'fleet', 'yaml'),
     dialog({ name: 'cas' }, 'Company CAs', 'fleet'),
-    dialog({ name: 'importKeys' }, 'Import keys from another console', 'fleet'),
+    dialog({ name: 'importKeys' }, 'Import a CA key from another console', 'fleet'),
     ...runbookSchema.options.map(runbook),
   ];
 }

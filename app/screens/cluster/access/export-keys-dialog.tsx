@@ -27,8 +27,8 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
   return (
     <ChangeDialog
       onClose={onClose}
-      title={`Export the keys of ${cluster.name}`}
-      description="Export the keys for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign the cluster record that is stored on the hosts. If the cluster has an intermediate CA, the file also contains that CA's key."
+      title={`Export the CA key of ${cluster.name}`}
+      description="Export the CA key for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign the cluster record that is stored on the hosts. If the cluster has an intermediate CA, the file also contains that CA's key."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}

@@ -90,7 +90,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
         onChange={(event) => setAfter(event.target.value)}
       />
       <TextField
-        label="Address of a served console"
+        label="URL of the web console"
         hint="Alerts link to this address. If you leave the address empty, alerts link to the desktop application."
         problem={problem}
         value={url}

@@ -32,7 +32,7 @@ export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clu
   const reached = useEngineReached();
   const choose = (by: HostSort['by']) => setSort({ by, reversed: sort.by === by && !sort.reversed });
   return (
-    <Card title="Hosts" aside="one SSH connection each · hosts with a node are sampled once per second">
+    <Card title="Hosts" aside="hosts with a node report their metrics once per second">
       <div className="overflow-x-auto">
         <table className="w-full border-collapse text-left whitespace-nowrap">
           <thead>

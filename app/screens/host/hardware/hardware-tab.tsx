@@ -43,7 +43,12 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
 /** Errors that the memory controllers have counted (EDAC) since the host was started. */
 function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at: number | null }) {
   return (
-    <SectionCard title="Memory errors since boot" section={section} at={at} none="No memory controller counts errors.">
+    <SectionCard
+      title="Memory errors since boot"
+      section={section}
+      at={at}
+      none="This host does not report memory errors."
+    >
       <ul className="grid gap-2">
         {section?.found.map(({ name, corrected, uncorrected, modules }) => (
           <li key={name} className="flex gap-2">

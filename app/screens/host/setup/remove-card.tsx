@@ -15,7 +15,7 @@ export function RemoveCard({ host }: { host: HostView }) {
   return (
     <Card title="Remove from the fleet">
       <div className="grid gap-3">
-        <p className="text-dim">You can also remove a host that is lost, or that another host will replace.</p>
+        <p className="text-dim">Makes this console forget the host. This also works if the host is lost.</p>
         <Button
           needsEngine
           look="danger"

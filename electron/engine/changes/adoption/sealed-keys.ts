@@ -117,6 +117,6 @@ function badFile(why: string): FailureError {
   return new FailureError({
     kind: 'badKeyFile',
     message: `This file cannot be used as a cluster's keys: ${why}.`,
-    nextStep: 'Export the keys again on the console that has them.',
+    nextStep: 'Export the CA key again on the console that has it.',
   });
 }

@@ -315,7 +315,7 @@ export function noAuthorityKey(cluster: string): FailureError {
     kind: 'noAuthorityKey',
     message: `This console does not have the CA key of ${cluster} (ca.key), for example because the cluster was adopted without it. The console can monitor, read, back up and destroy the cluster, restart and stop nodes, and transfer leadership. It cannot change what the nodes run, add nodes or grant access to clients.`,
     nextStep:
-      'Export the keys on the console that has them, and import that file here. If the key is lost, install a new CA: clients keep working.',
+      'Export the CA key on the console that has it, and import that file here. If the key is lost, install a new CA: clients keep working.',
     remedies: [{ kind: 'exportKeys', cluster }, { kind: 'importKeys' }, { kind: 'replaceLostAuthority', cluster }],
   });
 }
