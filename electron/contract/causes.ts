@@ -7,6 +7,7 @@ import {
   recordedSampleSchema,
   runEndSchema,
 } from '../../cluster-node/shared/contract/calls/recording.ts';
+import { shortageSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { trafficSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { call } from './call.ts';
@@ -38,6 +39,7 @@ export const nodeRecordingSchema = z.object({
     .object({
       /** It does not answer. */
       isSilent: z.boolean(),
+      shortage: shortageSchema.optional(),
       alarms: z.array(alarmSchema),
       writePendingMs: z.number().nullable(),
       isDiskReadOnly: z.boolean(),

@@ -16,3 +16,12 @@ export function readProc(name: string): string {
     return '';
   }
 }
+
+/** For kernel files that many hosts lack. Empty: it cannot be read. */
+export function readIfThere(path: string): string {
+  try {
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  } catch {
+    return '';
+  }
+}

@@ -5,6 +5,7 @@
 import { realpath, statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
 import { waitsForCpu } from '../../shared/judgement/evidence.ts';
+import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
 import * as proc from '../metrics/proc.ts';
 import { cpuRatio, diskRates } from '../metrics/rates.ts';
@@ -63,6 +64,7 @@ export class HostFigures {
       stolenRatio: known((now.stolenTicks - before.stolenTicks) / ((now.cpu?.total ?? 0) - (before.cpu?.total ?? 0))),
       load1: proc.parseLoad1(readProc('loadavg')),
       memoryUsedRatio: totalBytes && availableBytes !== null ? 1 - availableBytes / totalBytes : null,
+      memoryWaitTotalMs: memoryWaitTotalMs(),
       oomKills: oomKillsNow(),
       tcpRetransmits: known(now.retransmits - before.retransmits),
       diskUsedRatio: this.#diskUsedRatio,

@@ -2,6 +2,8 @@
  * Once per interval: host, service and node figures in one sample, and the nodes' new events. Rounds never overlap: one that
  * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
  */
+import { shortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
+import { LONG_PAUSE_MS } from '../../shared/contract/common/conditions.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import { type ActiveFault, faultName } from '../../shared/contract/faults/fault.ts';
@@ -123,8 +125,11 @@ export class Sampler {
         }),
     ]);
     const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
+    const pid = node?.pid ?? service.pid;
+    const isStalling = node === null || (node.eventLoopLagMs ?? 0) >= LONG_PAUSE_MS;
+    const shortage = isStalling && pid !== null && shortageOf(pid);
     return {
-      service: node === null ? withWork(service, refusal) : service,
+      service: { ...(node === null ? withWork(service, refusal) : service), ...(shortage && { shortage }) },
       node: node?.nodeId === nodeId ? node : null,
       isMute: refusal?.kind === 'timeout',
       hostFaults: [...downtime, ...(paused ? [paused] : [])].map(({ faultId, remainingMs }) => ({

@@ -2,10 +2,9 @@
  * Reads how much memory this process can have, from the machine and from every control group that it is in. Node's own
  * figures miss the limits of parent groups, and count a group's page cache as used.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parseMemory } from '../../monitoring/metrics/proc.ts';
-import { ARC_STATS } from '../../monitoring/metrics/read-proc.ts';
+import { ARC_STATS, readIfThere } from '../../monitoring/metrics/read-proc.ts';
 
 export interface HostMemory {
   /** The machine's memory, or the lowest limit of a control group. */
@@ -69,12 +68,4 @@ function* limitedGroups(read: Read, totalBytes: number): Generator<Pool> {
 function bytesIn(text: string, name: string): number | null {
   const found = new RegExp(`^${name}:?\\s+(\\d+)( kB)?$`, 'm').exec(text);
   return found && Number(found[1]) * (found[2] ? 1024 : 1);
-}
-
-function readIfThere(path: string): string {
-  try {
-    return existsSync(path) ? readFileSync(path, 'utf8') : '';
-  } catch {
-    return '';
-  }
 }

@@ -75,7 +75,7 @@ export const nodeConditions = {
       said('Its process is running but does not respond.', 'Its process was running but did not respond.'),
     ),
     says: ['is frozen', 'was frozen'],
-    advice: ({ nodes }) => `Restart ${nodes}.`,
+    advice: ({ nodes }) => `Restart ${nodes}, unless a CPU or memory limit is the cause.`,
     remedies: ['restartNode'],
     diagnosis: ['frozen', 'bad'],
   },
@@ -120,7 +120,7 @@ export const nodeConditions = {
     ...down,
     rule: whileAbsent('unreachable', said('There is no contact with the node.', 'There was no contact with the node.')),
     says: ['does not respond', 'did not respond'],
-    advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}.`,
+    advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}, then memory and CPU.`,
     alertAdvice:
       'Check the cluster status to see whether the node, its host or the network is down, and bring it back online.',
     remedies: ['showHost'],

@@ -123,6 +123,8 @@ export const nodeFigures = {
   /** How full the node's fullest control group is, without its page cache. 0: no group has a memory limit. */
   cgroupMemoryRatio: 'max',
   revision: 'last',
+  /** Total time that tasks in the node's parent control group have waited for memory. It continues across restarts. */
+  memoryWaitTotalMs: 'last',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

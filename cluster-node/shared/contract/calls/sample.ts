@@ -207,6 +207,9 @@ export const diskSampleSchema = z.object({
 });
 export type DiskSample = z.infer<typeof diskSampleSchema>;
 
+export const shortageSchema = z.enum(['cpu', 'memory']);
+export type Shortage = z.infer<typeof shortageSchema>;
+
 const pressureSchema = z.object({ someAvg10: z.number(), fullAvg10: z.number().nullable() }).nullable();
 
 export const hostSampleSchema = z.object({
@@ -244,6 +247,8 @@ export const serviceStateSchema = z
     systemError: systemErrorSchema,
     /** Only in samples, while the process runs and gives no sample of its own. */
     work: reportedWorkSchema,
+    /** What its control group is waiting for. Only in samples, while the node stalls or does not answer. */
+    shortage: shortageSchema.optional().catch(undefined),
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
   })

@@ -65,6 +65,7 @@ function presentState(
   const disks = observations.host(hostId)?.sample.disks.filter(({ holdsData }) => holdsData) ?? [];
   return {
     isSilent: seen.sample === null,
+    shortage: seen.service.shortage,
     alarms: seen.sample?.activeAlarms ?? [],
     writePendingMs: seen.sample?.writePendingMs ?? null,
     isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),

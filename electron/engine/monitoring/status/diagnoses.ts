@@ -19,6 +19,7 @@ import type { MemberStatus } from './member-status.ts';
 import {
   adviceUnder,
   adviceWhileCutOff,
+  adviceWhileStarved,
   adviceWhileDown,
   adviceWhileMissing,
   adviceWhileUnreported,
@@ -135,6 +136,7 @@ function reasonIn(finding: Finding): Reason {
 
 function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Advice | null {
   if (condition === 'nodeMissing') return adviceWhileMissing(status, member);
+  if (condition === 'nodeFrozen') return adviceWhileStarved(status, member);
   if (condition === 'diskSlow') {
     const slow = status.members.filter(({ nodeId }) =>
       verdictOf(status).findings.some((one) => one.condition === condition && one.node?.nodeId === nodeId),

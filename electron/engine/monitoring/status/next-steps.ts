@@ -216,6 +216,26 @@ export function adviceUnder(
   );
 }
 
+const limits = {
+  cpu: { resource: 'CPU', settings: 'CPUQuota' },
+  memory: { resource: 'memory', settings: 'MemoryHigh and MemoryMax' },
+};
+
+/** For a node that stalls. null: its host has not reported that it waits for CPU or memory. */
+export function adviceWhileStarved(status: ClusterStatus, member: MemberStatus): Advice | null {
+  const shortage = member.observation?.service.shortage;
+  if (shortage === undefined) return null;
+  const names = namesOf(status, member);
+  const { resource, settings } = limits[shortage];
+  const raise = `Raise any ${resource} limit on it (${settings} of its unit or slice, or the limit of its container), or limit the other programs on ${names.host}.`;
+  return advice(
+    member.fresh
+      ? `${names.node} is short of ${resource}. ${raise}`
+      : `${names.node} was short of ${resource} when ${names.host} last reported. ${raise} If the host still does not respond, check its power, network and SSH access.`,
+    { kind: 'showHost', ...names },
+  );
+}
+
 /** For a node that is cut off. null: neither an alarm nor a stall says why. */
 export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
   const steps = status.members.flatMap((one) =>
@@ -225,7 +245,8 @@ export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): 
       )
       .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
   );
-  if (steps[0] || (member.sample?.eventLoopLagMs ?? 0) < LONG_PAUSE_MS) return steps[0] ?? null;
+  const known = steps[0] ?? adviceWhileStarved(status, member);
+  if (known || (member.sample?.eventLoopLagMs ?? 0) < LONG_PAUSE_MS) return known;
   const names = namesOf(status, member);
   return advice(
     `${member.name} is stalling, so it may miss heartbeats. Check the CPU and memory of ${names.host} and their limits, and then the network.`,
@@ -242,6 +263,8 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
   if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
     return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
+  const starved = adviceWhileStarved(status, member);
+  if (starved) return starved;
   if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
   return advice(
     `${names.host} is up. Check its SSH server and the network path from this console. A lack of CPU or memory can also keep it from responding.`,

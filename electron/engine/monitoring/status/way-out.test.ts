@@ -27,11 +27,32 @@ it.each<[string, string, Change[], number[][]?]>([
   ['Start node-2 and node-3. Heal the injected faults.', 'startNode', [alone, stopped, stopped], [[1], [2], [3]]],
   ['Restart node-2.', 'restartNode', [alone, frozen, lost]],
   ['Start node-2.', 'startNode', [alone, stopped, lost, lost, lost]],
-  ['Check the power, network and SSH access of host-2 and host-3.', 'showHost', [alone, lost, lost]],
+  [
+    'Check the power, network and SSH access of host-2 and host-3, then memory and CPU.',
+    'showHost',
+    [alone, lost, lost],
+  ],
   ['Check the disk of host-2. If it is dead, replace the node.', 'showHost', [{}, { isDiskHanging: true }, lost]],
 ])('%s', (...[nextStep, kind, nodes, partition]) => {
   const { wayOut, health } = viewOf(nodes, {}, partition);
   expect([health.level, wayOut?.nextStep, wayOut?.remedies?.[0]?.kind]).toEqual(['bad', nextStep, kind]);
+});
+
+it.each([
+  ['cpu', frozen, /^node-2 is short of CPU.*CPUQuota/],
+  ['cpu', alone, /^node-2 is short of CPU.*CPUQuota/],
+  ['memory', frozen, /^node-2 is short of memory.*MemoryMax/],
+  ['memory', lost, /^node-2 was short of memory when host-2 last reported.*SSH/],
+] as const)('advises raising the %s limit of a starved node, and no restart', (shortage, state, nextStep) => {
+  const [diagnosis] = viewOf([{}, { ...state, service: { shortage } }, {}]).diagnoses ?? [];
+  expect(diagnosis?.nextStep).toMatch(nextStep);
+  expect(diagnosis?.remedies?.map(({ kind }) => kind)).toEqual(['showHost']);
+});
+
+it('does not restart starved nodes to regain the quorum', () => {
+  const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
+  const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);
+  expect(wayOut?.nextStep).toMatch(/^node-2 is short of CPU/);
 });
 
 it('blames a slow console on itself, also for its probes', () => {

@@ -48,7 +48,8 @@ export const cpuStarved: Cause = {
     facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
         .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
-        .map((episode) => starvation(facts, node, episode)),
+        .map((episode) => starvation(facts, node, episode))
+        .concat(lastingStarvation(facts, node)),
     ),
   sign: (facts) =>
     signAbove(facts, (sample) => Number(waitsForCpu(sample)), { limit: 1, say: () => 'had to wait for a CPU' }) ??
@@ -67,6 +68,26 @@ export const cpuStarved: Cause = {
       (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${duration(ms)}.`,
     ),
 };
+
+const freeCpu = ({ name, hostName }: NodeFacts) =>
+  `Limit the other programs on ${hostName}, and remove any CPU limit on ${name}.`;
+
+/** The node gets too little CPU time to record anything, but its host reports why. */
+function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
+  const { standstill, present, name, hostName } = node;
+  if (standstill === null || present?.shortage !== 'cpu') return [];
+  const proof = `${name} records nothing, and its control group is waiting for a CPU.`;
+  return [
+    {
+      ...standstill,
+      nodes: [node],
+      text: `${name} on ${hostName} was starved of CPU`,
+      evidence: [inChart(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      advice: advice(freeCpu(node), { kind: 'checkHosts', hosts: [hostName] }),
+      symptomOf: ['memoryPressure'],
+    },
+  ];
+}
 
 function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
   const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
@@ -87,9 +108,7 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
     ),
     advice: advice(
-      isStolen
-        ? `Assign dedicated CPUs to ${node.hostName}, or move it to another hypervisor.`
-        : `Limit the other programs on ${node.hostName}, and remove any CPU limit on ${node.name}.`,
+      isStolen ? `Assign dedicated CPUs to ${node.hostName}, or move it to another hypervisor.` : freeCpu(node),
       { kind: 'checkHosts', hosts: [node.hostName] },
     ),
     evidence: [

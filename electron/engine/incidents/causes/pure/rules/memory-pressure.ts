@@ -8,14 +8,16 @@ import { ifExitsAreKnown } from '../endings.ts';
 import { atWorst, type IndexedFacts, type NodeFacts, type Sample, wasAway } from '../facts.ts';
 import { episodesOf, overlap, periodOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
-import { highest } from '../statistics.ts';
-import { percent } from '../words.ts';
+import { highest, total } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
 
 /** The figure of a control group leaves out the kernel's memory and the program's own pages. */
 const FULL_CGROUP_RATIO = 0.9;
 const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
 const LATE_RATIO = 0.4;
+/** The kernel counts only part of a stall as waiting for memory, and the rest as waiting for the disk or a CPU. */
+const WAITING_RATIO = 0.2;
 const BETWEEN_STALLS_MS = 5000;
 
 const isGroupFull = ({ cgroupMemoryRatio }: Sample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
@@ -73,37 +75,72 @@ export function memoryInUse(facts: IndexedFacts): string | null {
     : ifExitsAreKnown(facts, `The fullest host used ${host} of its memory, and ${group}.`);
 }
 
-function stallsOf(node: NodeFacts): Found[] {
-  const { samples, standstill, name, hostName } = node;
+/** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
+type Stall = Period & { readonly full: readonly Sample[]; readonly waitedMs: number };
+
+/** 0: unknown, or too short to account for a stall between the two samples. */
+function waitedBetween(before: Sample | undefined, after: Sample | undefined): number {
+  if (!before || !after || before.memoryWaitTotalMs === null || after.memoryWaitTotalMs === null) return 0;
+  const waitedMs = after.memoryWaitTotalMs - before.memoryWaitTotalMs;
+  return waitedMs >= (after.toUnixMs - before.toUnixMs) * WAITING_RATIO ? waitedMs : 0;
+}
+
+const fullOf = (...samples: (Sample | undefined)[]) => samples.flatMap((one) => (one && isFull(one) ? one : []));
+
+function memoryStalls(node: NodeFacts): Stall[] {
+  const { samples, standstill, present } = node;
   // A sample is taken after its stall, when the memory may be free again.
-  const stalls = samples.flatMap((sample, at) => {
-    const full = [sample, samples[at - 1] ?? sample].find(isFull);
-    return full && isStalled(sample) && !wasAway(node, sample) ? { ...periodOf(sample), full } : [];
-  });
-  const last = samples.at(-1);
-  if (standstill && last && isFull(last)) stalls.push({ ...standstill, full: last });
-  for (const exit of watchdogExits(node)) {
+  const sampled = samples.flatMap((sample, at) =>
+    isStalled(sample) && !wasAway(node, sample)
+      ? { ...periodOf(sample), full: fullOf(sample, samples[at - 1]), waitedMs: waitedBetween(samples[at - 1], sample) }
+      : [],
+  );
+  const fatal = watchdogExits(node).map((exit) => {
     const before = samples.findLast(({ fromUnixMs }) => fromUnixMs < exit.fromUnixMs);
-    if (before && isFull(before)) stalls.push({ ...periodOf(exit), full: before });
-  }
-  return episodesOf(stalls, BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
-    const isGroup = parts.some(({ full }) => isGroupFull(full));
-    const ratio = highest(parts, ({ full }) => (isGroup ? full.cgroupMemoryRatio : full.memoryUsedRatio));
-    const use = isGroup
-      ? `its control group used ${percent(ratio)} of its limit`
-      : `its host used ${percent(ratio)} of its memory`;
+    const after = samples.find(({ toUnixMs }) => toUnixMs > exit.toUnixMs);
+    return { ...periodOf(exit), full: fullOf(before), waitedMs: waitedBetween(before, after) };
+  });
+  const past = [...sampled, ...fatal].filter(({ full, waitedMs }) => full.length > 0 || waitedMs > 0);
+  const full = fullOf(samples.at(-1));
+  return standstill && (full.length > 0 || present?.shortage === 'memory')
+    ? [...past, { ...standstill, full, waitedMs: 0 }]
+    : past;
+}
+
+function describe({ name, hostName }: NodeFacts, stalls: readonly Stall[]): { use: string; nextStep: string } {
+  const full = stalls.flatMap((stall) => stall.full);
+  const raise = `Raise the memory limit of ${name} on ${hostName} (MemoryHigh and MemoryMax of its unit or slice, or the limit of its container).`;
+  if (full.some(isGroupFull))
+    return {
+      use: `its control group used ${percent(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`,
+      nextStep: raise,
+    };
+  if (full.length > 0)
+    return {
+      use: `its host used ${percent(highest(full, (one) => one.memoryUsedRatio))} of its memory`,
+      nextStep: `Add memory to ${hostName}, or limit its other programs.`,
+    };
+  const waitedMs = total(stalls, (stall) => stall.waitedMs);
+  return {
+    use:
+      waitedMs > 0
+        ? `processes in its slice waited ${duration(waitedMs)} for memory`
+        : 'its control group was waiting for memory',
+    nextStep: `${raise} If it has no limit, add memory to ${hostName}.`,
+  };
+}
+
+function stallsOf(node: NodeFacts): Found[] {
+  const { name, hostName } = node;
+  return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
+    const { use, nextStep } = describe(node, parts);
     return {
       ...period,
       nodes: [node],
       text: `${name} on ${hostName} was short of memory`,
       remark: remarks(use, neighbourOf(node, period, 'memory')),
       evidence: [inChart(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
-      advice: advice(
-        isGroup
-          ? `Raise the memory limit of ${name} on ${hostName} (MemoryHigh and MemoryMax of its unit or slice, or the limit of its container).`
-          : `Add memory to ${hostName}, or limit its other programs.`,
-        { kind: 'checkHosts', hosts: [hostName] },
-      ),
+      advice: advice(nextStep, { kind: 'checkHosts', hosts: [hostName] }),
     };
   });
 }

@@ -16,7 +16,7 @@ export const paused: Cause = {
   brief: (nodes) => `${nodes} frozen`,
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
-    ...endings(facts, { cause: 'paused', mend }),
+    ...endings(facts, { cause: 'paused', mend }).map((one) => ({ ...one, symptomOf: ['memoryPressure'] })),
   ],
   sign: (facts) =>
     signAbove(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
@@ -75,7 +75,7 @@ function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
       nodes: [node],
       time: `${facts.at(period.fromUnixMs)} and has not resumed`,
       evidence: [inChart(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
-      symptomOf: ['memoryPressure'],
+      symptomOf: ['memoryPressure', 'cpuStarved'],
       advice: joined([
         mend(node),
         advice(`Restart ${node.name} if it stays frozen.`, { kind: 'restartNode', node: node.name }),
@@ -92,6 +92,6 @@ const busy = ({ name }: NodeFacts) => ({
 
 const mend = (node: NodeFacts) =>
   advice(
-    `Find out what is suspending processes on ${node.hostName}: a signal, a memory limit, swapping, or a pause or migration of the machine.`,
+    `Find out what is suspending processes on ${node.hostName}: a signal, a CPU or memory limit, swapping, or a pause or migration of the machine.`,
     showLog(node),
   );

@@ -5,7 +5,7 @@ import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
-import { type IndexedFacts, wasAway } from '../facts.ts';
+import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
 import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
 import { excessesIn, formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
@@ -21,6 +21,8 @@ const FILLING = { ratio: 0.05, ms: 300_000 };
 const SMALLEST_QUOTA_BYTES = 16 * 2 ** 20;
 /** What a node counts for a lease without keys. */
 const LEASE_BYTES = 500;
+/** A host whose free memory sets the quota has at least this share of its memory in use. */
+const CROWDED_RATIO = 0.6;
 const WRITES = new Set(['KV/Put', 'KV/Txn']);
 
 const runbook = { kind: 'readRunbook', runbook: 'quota-reached' } as const;
@@ -47,7 +49,7 @@ export const quotaReached: Cause = {
         ...periodOf(episode),
         nodes: isAll ? [] : full,
         text: `${filled.text} filled the quota${isAll ? '' : ` of ${namesOf(full)}`}`,
-        remark: remarks(filled.remark, ...full.map((node) => neighbourOf(node, episode, 'memory'))),
+        remark: remarks(filled.remark, full.map((node) => quotaTaker(node, episode)).find(Boolean)),
         harm: isAll
           ? { text: 'Puts were refused', weight: weights.allClients }
           : { text: `Puts through ${namesOf(full)} were refused`, weight: weights.oneNode },
@@ -61,6 +63,19 @@ export const quotaReached: Cause = {
   against: ({ samples }) =>
     samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'Every node stayed below its quota.' : null,
 };
+
+/** Another program matters only if the quota fell because the host had less memory to spare. */
+function quotaTaker(node: NodeFacts, period: Period): string | undefined {
+  const usualBytes =
+    highest(during(node.samples, endingAt(period.fromUnixMs, FILLING.ms)), ({ quotaBytes }) => quotaBytes) ?? 0;
+  const hasFallen = during(node.samples, period).some(
+    ({ quotaBytes, memoryUsedRatio, cgroupMemoryRatio }) =>
+      (quotaBytes ?? usualBytes) < usualBytes &&
+      Math.max(memoryUsedRatio ?? 0, cgroupMemoryRatio ?? 0) >= CROWDED_RATIO,
+  );
+  const neighbour = hasFallen ? neighbourOf(node, period, 'memory') : undefined;
+  return neighbour && `${neighbour} on ${node.hostName}`;
+}
 
 type Filling = Pick<Found, 'text' | 'remark' | 'advice'>;
 

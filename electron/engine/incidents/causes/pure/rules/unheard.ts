@@ -30,7 +30,7 @@ export const unheard: Cause = {
                     showLog(node),
                   )
                 : advice(
-                    `Check that ${node.hostName} has power and a network connection. If it is permanently lost, replace ${node.name}.`,
+                    `Check that ${node.hostName} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${node.name}.`,
                     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
                   ),
             symptomOf: ['faultInjected'],

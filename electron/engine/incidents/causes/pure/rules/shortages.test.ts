@@ -1,0 +1,43 @@
+import { beforeEach, expect, test } from 'vitest';
+import { explain } from '../explain.ts';
+import { at, calmDown, end, facts, hear, named, node, nothing, present, slots, suffer } from '../records-under-test.ts';
+
+beforeEach(calmDown);
+
+test.for([
+  [58_000, 'memoryPressure 2'],
+  [50_100, 'paused 2'],
+  [0, 'paused 2'],
+  [null, 'paused 2'],
+] as const)('a freeze in which the wait for memory goes from 50000 to %s ms is %s', ([afterMs, cause]) => {
+  end(2, 'failed', { exitReason: 'watchdog' });
+  for (const sample of node(2).samples) sample.memoryWaitTotalMs = sample.atUnixMs > at(30) ? afterMs : 50_000;
+  expect(named()).toEqual([cause]);
+});
+
+test.for([
+  ['memory', 'memoryPressure 2'],
+  ['cpu', 'cpuStarved 2'],
+  [undefined, 'paused 2'],
+] as const)('a node that is still frozen and waits for %s is %s', ([shortage, cause]) => {
+  node(2).samples = node(2).samples.slice(0, 21);
+  node(2).readAtUnixMs = at(30);
+  node(2).present = { ...present, isSilent: true, shortage };
+  hear(2, nothing);
+  expect(named()).toEqual([cause]);
+});
+
+test('another program is named for a full quota only if it lowered the quota, and only once', () => {
+  const neighbour = { resource: 'memory', kind: 'process', name: 'postgres', amount: 2 ** 30 } as const;
+  for (const { events, samples } of facts.nodes) {
+    events.push({ atUnixMs: at(23), kind: 'busyNeighbour', text: '', neighbour });
+    for (const sample of samples) sample.quotaBytes = 2 ** 30;
+  }
+  const mentions = () => explain(facts).causes[0]?.text.match(/postgres/g);
+  suffer(slots, { isMemoryShort: 1, memoryUsedRatio: 0.85 });
+  expect(mentions()).toBeNull();
+  suffer(slots, { quotaBytes: 2 ** 28 });
+  expect(mentions()).toHaveLength(1);
+  suffer(slots, { memoryUsedRatio: 0.3 });
+  expect(mentions()).toBeNull();
+});
