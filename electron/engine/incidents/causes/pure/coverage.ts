@@ -12,6 +12,8 @@ const LATE_MS = 12_000;
 export const COVERED_RATIO = 0.8;
 /** Causes that cover less of a long effect do not account for it. */
 const MINOR_RATIO = 0.25;
+/** A routine event must cover this much of even a short effect. */
+const ROUTINE_RATIO = 0.5;
 
 export const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 
@@ -44,8 +46,9 @@ export function coverageOf(facts: Period, effect: Period | null, candidates: rea
   const began = ({ name }: Named) => effect !== null && (byName.get(name) ?? []).some((one) => beginsWith(one, effect));
   const isUnexplained = seen !== null && isMinor(shareOf(seen, candidates));
   const hasFullCause = candidates.some((one) => share(one) >= COVERED_RATIO && !one.fault && began(one));
+  const isCoincidence = (one: Named) => one.cause.isRoutine && share(one) < ROUTINE_RATIO;
   return {
-    accountsFor: (one: Named) => !isUnexplained && !(hasFullCause && isMinor(share(one))),
+    accountsFor: (one: Named) => !isUnexplained && !isCoincidence(one) && !(hasFullCause && isMinor(share(one))),
     /** A cause that had long been there without this effect counts half, as does a fault that did nothing. */
     mainFirst<One extends Named>(reasons: readonly One[], isIdle: (one: Named) => boolean): One[] {
       const isOld = (one: Named) => effect !== null && one.fromUnixMs < effect.fromUnixMs && !began(one);

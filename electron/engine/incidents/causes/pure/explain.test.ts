@@ -199,6 +199,15 @@ test('a step of the clock, or a snapshot at another time, does not explain slow 
   });
 });
 
+test.each([
+  [100, 'unknown'],
+  [7000, 'explained'],
+])('slow commits around a snapshot that took %i ms are %s', (ms, verdict) => {
+  suffer([1], { commitP99Ms: 800 });
+  node(1).events.push({ atUnixMs: at(27), kind: 'snapshotTaken', text: '', ms });
+  expect(explain(facts).verdict).toBe(verdict);
+});
+
 test('a node without a record is not known, and a time without any rules nothing out', () => {
   hear(3, nothing);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });

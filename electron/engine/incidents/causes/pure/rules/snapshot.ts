@@ -14,6 +14,7 @@ const SLOW_COMMIT_MS = 50;
 export const snapshot: Cause = {
   title: 'Snapshot',
   brief: (nodes) => `snapshot on ${nodes}`,
+  isRoutine: true,
   find: (facts) =>
     episodesOf(facts.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
       (episode) => ({
