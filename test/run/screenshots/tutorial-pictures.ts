@@ -15,7 +15,7 @@ async function synod(...words: string[]): Promise<void> {
   if ((await command.exited) !== 0) throw new Error(`synod ${words.join(' ')}: ${command.said()}`);
 }
 
-await using lab = await startLab({ hosts: 3 });
+await using lab = await startLab({ hosts: Array.from({ length: 3 }, () => ({ dataDiskMiB: 1024 })) });
 await using browser = await launchBrowser();
 const server = startSynod(['serve', '--json']);
 let writes: Writes | undefined;
@@ -38,7 +38,8 @@ try {
   await picture('tutorial-check');
   await page.keyboard.press('Escape');
 
-  await synod('cluster', 'create', 'orders', '--hosts', 'db1,db2,db3');
+  // The last picture slows the disk that is mounted at this directory.
+  await synod('cluster', 'create', 'orders', '--hosts', 'db1,db2,db3', '--place', 'system', '--data-dir', '/srv/data');
   await page.getByTestId('cluster-card').click();
   const access: unknown = await startSynod(['cluster', 'access', 'orders', '--json']).firstObject;
   writes = startWrites(access as Parameters<typeof startWrites>[0]);
