@@ -88,7 +88,7 @@ function passingExit(dataDir: string, error: unknown): Exit | null {
   if (isDenied(systemErrorOf(error)))
     return {
       code: nodeExitCodes.accessDenied,
-      text: `the user who runs the node needs permission to read and write all of ${dataDir} (chown, chmod)`,
+      text: `the user who runs the node needs permission to read and write all of ${dataDir}, and to enter its parent directories (chown, chmod)`,
     };
   if (!isReadOnly(error)) return null;
   return {

@@ -30,7 +30,7 @@ const words = {
   accessDenied: {
     what: 'use the data directory, because permission is denied',
     mend: ({ node, host }, { code, path = 'the data directory' }) =>
-      `On ${host}, make sure that the user who runs ${node} owns and can read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''})`,
+      `On ${host}, make sure that the user who runs ${node} owns and can read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''}), and can enter every parent directory (check with namei -l)`,
   },
   readOnly: {
     what: 'write, because the file system is read-only',

@@ -6,7 +6,7 @@ const ending = { cause: 'accessDenied', mend: readLog };
 
 export const accessDenied: Cause = {
   title: 'No permission for the data',
-  brief: (nodes) => `${nodes} cannot access its data`,
+  brief: (nodes) => `${nodes} cannot access the data`,
   find: (facts) => [
     ...endings(facts, ending),
     ...alarmed(facts, { ...ending, says: () => 'was denied access to its data' }),
