@@ -49,6 +49,15 @@ it.each([
   expect(diagnosis?.remedies?.map(({ kind }) => kind)).toEqual(['showHost']);
 });
 
+it.each([
+  [2, /network/],
+  [3, /failing clients/],
+])('while node-2 is cut off, unanswered reads at node-%i lead to the advice %s', (memberSlot, nextStep) => {
+  const cutOff: Change = { sample: { quorumConnected: false, believedLeader: 3 } };
+  const { wayOut } = viewOf([{}, cutOff, {}], { consoleProbes: [{ memberSlot, state: 'unanswered' }] });
+  expect(wayOut?.nextStep).toMatch(nextStep);
+});
+
 it('does not restart starved nodes to regain the quorum', () => {
   const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
   const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);

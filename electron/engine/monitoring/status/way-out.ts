@@ -54,9 +54,7 @@ function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
     cause &&
     kind === conditions[cause.condition].diagnosis?.[0] &&
     (!cause.node || nodeIds.includes(cause.node.nodeId));
-  const ofClients = verdict.situation.quorum.hasQuorum
-    ? diagnoses.find(({ kind }) => kind === 'clientsFail')
-    : undefined;
+  const ofClients = verdict.situation.quorum.hasQuorum ? diagnosisForClients(status, diagnoses) : undefined;
   const first = diagnoses.find(isOfCause) ?? ofClients ?? diagnoses[0];
   if (first !== undefined) return nextStepOf(first);
   const advised = verdict.findings.find(
@@ -64,6 +62,21 @@ function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
       health !== 'note' && !node && condition !== 'noMargin' && conditions[condition].advice,
   );
   return advised ? adviceFor(advised.condition, [], status) : null;
+}
+
+/** If requests go unanswered only at nodes that are cut off, those nodes need the repair and the clients do not. */
+function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Diagnosis | undefined {
+  const ofClients = diagnoses.find(({ kind }) => kind === 'clientsFail');
+  const { findings } = verdictOf(status).situation.clients;
+  if (!ofClients || findings.some(({ kind }) => kind !== 'unanswered' && kind !== 'timedOut')) return ofClients;
+  const affected = status.members.filter(({ memberSlot }) =>
+    findings.some(({ memberSlots }) => memberSlots.includes(memberSlot)),
+  );
+  return (
+    diagnoses.find(
+      ({ kind, nodeIds }) => kind === 'cutOff' && affected.every(({ nodeId }) => nodeIds.includes(nodeId)),
+    ) ?? ofClients
+  );
 }
 
 /** null: enough nodes run already, or nothing that the console can do is enough. */
