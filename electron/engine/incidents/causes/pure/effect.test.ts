@@ -36,3 +36,10 @@ test('writes have stopped for all if one record is missing with its host, and an
   suffer([1], { decidedUpTo: 600, undecidedSlots: 3 });
   expect(effect()).toMatch(/^Writes stopped/);
 });
+
+test('repeated interruptions of one node are counted, including those in which it was frozen', () => {
+  suffer([2], { hasQuorum: 0 });
+  expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20.');
+  Object.assign(node(2).samples[39] ?? {}, { longestPauseMs: 4000 });
+  expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20 (and once more, 14 s in total).');
+});

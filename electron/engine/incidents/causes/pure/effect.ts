@@ -88,6 +88,13 @@ function stops(facts: IndexedFacts): Effect[] {
       // Its clients are refused at once and can turn to another node, so slow commits weigh more.
       .map((absence) => ({ ...periodOf(absence), node, weight: weights.oneClient })),
   );
+  const interruptions = new Map(
+    facts.nodes.map((node) => {
+      const own = [...stalls, ...cutOff].filter((one) => one.node === node);
+      const all = episodesOf([...own, ...freezesOf(node)], SHORTEST_STOP_MS);
+      return [node, all.filter((one) => lengthOf(one) > 1.5 * SHORTEST_STOP_MS && overlap(one, facts.focus ?? facts))];
+    }),
+  );
   const outages = untilServed(facts, episodesOf([...withoutMajority(facts), ...ofAll], 0));
   return [
     ...outages.map((stop) => ({
@@ -103,11 +110,19 @@ function stops(facts: IndexedFacts): Effect[] {
     ...[...stalls, ...cutOff, ...away].map(({ node, ...stall }) => ({
       weight: weights.oneNode,
       ...stall,
+      again: againOf(stall, [
+        stall,
+        ...(interruptions.get(node) ?? []).filter((one) => !overlap(one, widened(stall, PATIENCE_MS))),
+      ]),
       ...common,
       text: `Writes through ${node.name} stopped`,
     })),
   ];
 }
+
+/** A frozen node cannot record the requests that wait for it. */
+const freezesOf = (node: NodeFacts) =>
+  node.samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS && hadWriters(node, pause));
 
 /** Then every quorum has a node whose record is known, or whose disk is known to hang. */
 const isMajorityRead = ({ nodes }: IndexedFacts) =>
