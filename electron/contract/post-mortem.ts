@@ -23,14 +23,32 @@ export function reportIn({ report, causes, effect }: Explanation): Report {
   );
 }
 
-/** The findings by their part in the story. `todo`: one reason for each different next step. */
-export function findingsIn({ causes }: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
+/** A finding that ends this close to the end of the period may still be present. */
+const UNRESOLVED_MS = 2000;
+
+/**
+ * The findings by their part in the story. `todo` has one finding for each different next step. It includes nodes that
+ * still have the same problem, even if theirs began too late to explain the effect.
+ */
+export function findingsIn({
+  causes,
+  toUnixMs,
+}: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
   const reasons = causes.filter(({ explains }) => explains !== false);
+  const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
+  const unresolved = others.filter(
+    (one) =>
+      one.nodeIds.length > 0 &&
+      one.toUnixMs >= toUnixMs - UNRESOLVED_MS &&
+      reasons.some(({ cause }) => cause === one.cause),
+  );
   return {
     reasons,
     consequences: causes.filter(({ isConsequence }) => isConsequence),
-    others: causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence),
-    todo: [...new Map(reasons.flatMap((one) => (one.nextStep ? [[one.nextStep, one]] : []))).values()],
+    others,
+    todo: [
+      ...new Map([...reasons, ...unresolved].flatMap((one) => (one.nextStep ? [[one.nextStep, one]] : []))).values(),
+    ],
   };
 }
 

@@ -57,3 +57,25 @@ test('the advice asks who killed a node only if that is not known', () => {
   });
   expect(explain(facts).causes[0]?.nextStep).toBe('If the kill was not planned, ask ann about it.');
 });
+
+test.each([
+  [[1, 2], false],
+  [[1, 2, 3], true],
+])('the summary has the next step for each of the hosts %j, or says that steps are missing', (hosts, isCut) => {
+  calmDown();
+  const systemError = { code: 'EACCES', path: '/srv/data/synod/n-00000001/data' };
+  for (const slot of hosts) end(slot, 'failed', { exitReason: 'accessDenied', systemError });
+  const summary = summaryOf(explain(facts)).join();
+  expect(summary).toMatch(/On db1, .*parent directory.*On db2, /);
+  expect(summary.includes('more steps')).toBe(isCut);
+});
+
+test.each([
+  [61, true],
+  [37, false],
+])('a second disk that is full from after the effect until second %i needs a step: %s', (until, isAdvised) => {
+  calmDown();
+  suffer([1], { isDiskFull: 1, commitP99Ms: 2000 });
+  for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
+  expect(summaryOf(explain(facts)).join().includes('data disk of db2')).toBe(isAdvised);
+});

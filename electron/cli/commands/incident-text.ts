@@ -8,6 +8,7 @@ import { indented, type Lines, paragraphs } from '../lines.ts';
 
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
+const MORE_STEPS = 'There are more steps than fit here. To list all of them: --details';
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /** The title, the main cause and its next step are always shown. The rest is added while it fits. `incidents`: the cluster's. */
@@ -34,6 +35,7 @@ export function summaryOf(
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
+    ...(steps.flat().every((line) => shown['What to do'].includes(line)) ? [] : [MORE_STEPS]),
     ...(count > 1 ? [`This period has ${count} incidents. To see all of them: synod incident list`] : []),
     notKnown.every((text) => shown['Not known'].includes(text)) ? MORE : MORE_UNKNOWN,
   ];
@@ -44,6 +46,8 @@ export function summaryOf(
     if (rows > SCREEN.rows) shown[title] = before;
   };
   add('Effect', figures.slice(0, 2).map(figureLine));
+  // The problem does not end until the main cause is fixed on every host.
+  for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
   for (const cause of causes) add('Causes', [cause]);
   // A mass deletion is only in the timeline.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
