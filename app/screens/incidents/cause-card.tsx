@@ -26,17 +26,19 @@ export function CauseCard({ explanation, isOfBundle }: { explanation: Explanatio
 
 function Explained({ explanation, clusterId }: { explanation: Explanation; clusterId: string | null }) {
   const { sentence, causes, ruledOut, notKnown, report } = explanation;
-  const { reasons } = findingsIn(explanation);
+  const { reasons, todo } = findingsIn(explanation);
   const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
-  // Each next step appears once: that of the main cause at the top, the others with their evidence.
+  const mainSteps = todo.filter(isMain);
+  // Each next step appears once: those of the main cause at the top, the others with their evidence.
   const advised = new Set(
     causes
       .filter(({ isConsequence }) => !isConsequence)
       .filter(
         (one, at, all) =>
-          one.nextStep !== main?.nextStep && all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at,
+          mainSteps.every(({ nextStep }) => nextStep !== one.nextStep) &&
+          all.findIndex(({ nextStep }) => nextStep === one.nextStep) === at,
       ),
   );
   return (
@@ -46,7 +48,9 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
         {alike.length > 0 && main?.nodeIds.length === 1 && ` The same applies to ${plural(alike.length, 'more node')}.`}
         {more > 0 && ` The evidence lists ${plural(more, 'further cause')}.`}
       </p>
-      {main && <NextStep finding={main} clusterId={clusterId} />}
+      {mainSteps.map((one) => (
+        <NextStep key={one.nextStep} finding={one} clusterId={clusterId} />
+      ))}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
       <div className="flex flex-wrap gap-x-3 *:has-aria-expanded:basis-full">
         {reasons.length > 0 && notKnown.length > 0 && (
