@@ -1,7 +1,7 @@
 /** The leader's disk fills up under load: it leaves the lead, says why, and comes back when there is room again. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { memberIdOf } from '../../../../cluster-node/server/api/identity.ts';
 import { AlarmType } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { measured } from '../../../fixtures/measured.ts';
@@ -19,12 +19,13 @@ const CLEAR_REFUSAL = /^(UNAVAILABLE|RESOURCE_EXHAUSTED|DEADLINE_EXCEEDED): (etc
 let cluster: TestCluster;
 let disk: SmallDisk | null;
 
-beforeAll(async () => {
+// The disk holds two segments, and each test fills the first.
+beforeEach(async () => {
   cluster = await createTestCluster(3);
   disk = SmallDisk.under(cluster.node(1));
   await cluster.begin(PATIENCE_MS);
 });
-afterAll(() => cluster.close());
+afterEach(() => cluster.close());
 
 /** Puts big values until told to stop; they need not all succeed. Returns those that did. */
 async function fillLog(through: TestNode, isEnough: () => boolean): Promise<Map<string, string>> {
