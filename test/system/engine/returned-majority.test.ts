@@ -88,6 +88,8 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
   const loseMajority = async () => {
     await under.engine.close();
     for (const host of LOST) await addresses.cutPower(host);
+    // A recovery is refused while the survivor still follows a leader.
+    await until('node-1 to notice the loss', async () => (await first.status()).leader === 0n);
   };
   const put = (client: EtcdClient, key: string) => until(`a put of ${key}`, () => client.put(key, 'acknowledged'));
   const expectAt = (client: EtcdClient, key: string) => until(`${key} to be there`, () => client.get(key));

@@ -119,7 +119,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     const failed = await ended(under.client, operationId);
     expect(failed.failure).toMatchObject({
       kind: 'incomplete',
-      message: expect.stringMatching(/host-1: ~\/\.synod\/nodes\/n-/),
+      message: expect.stringMatching(/host-1: presumably ~\/\.synod\/nodes\/n-/),
     });
     expect((await under.client.fleet.get()).clusters).toMatchObject([{ lifecycle: 'destroying' }]);
     await succeeded(under.client, (await under.client.lab.up({ hosts: 3 })).operationId);
