@@ -55,7 +55,7 @@ describe('the channel', () => {
     for (const line of ['', 'garbage', '[]', 'null', '{"id":"x"}', '\u0000\u0001']) agent.sendLine(line);
     expect(await agent.refusal('fly', {})).toEqual({ kind: 'badRequest', message: "there is no call 'fly'" });
     expect(await agent.refusal('toString', {})).toMatchObject({ kind: 'badRequest' });
-    expect((await agent.refusal('start', { nodeId: '../../etc' })).message).toMatch(/'start' .* nodeId/);
+    expect((await agent.refusal('start', { nodeId: '../../etc' })).message).toMatch(/'start': nodeId/);
     expect((await agent.refusal('logTail', { nodeId, lines: 0 })).message).toMatch(/lines/);
     expect(await agent.refusal('start', { nodeId })).toMatchObject({ kind: 'notFound' });
     expect(agent.stderr).toMatch(/ignored a line that is not a request/);
