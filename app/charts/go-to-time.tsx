@@ -19,7 +19,7 @@ export function GoToTime(props: {
       timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined,
     });
     if (typeof moment !== 'number') setProblem(moment.message);
-    else if (moment === 0) setProblem('nothing was recorded that long ago');
+    else if (moment === 0) setProblem('the history does not go back that far');
     else props.onMoment(moment);
   };
   return (

@@ -69,8 +69,8 @@ export function SilentSources({
           <TriangleAlert aria-hidden className="mt-px size-3.5 shrink-0 text-warn" />
           <span className="min-w-0 break-words">
             <b className="font-semibold">{name}</b>{' '}
-            {at === null ? 'has not responded yet' : `last responded ${formatAge(now - at)} ago`}: its new lines are
-            missing here. <span className="text-dim">{problem}</span>
+            {at === null ? 'has not responded yet' : `last responded ${formatAge(now - at)} ago`}: its latest log lines
+            are not shown. <span className="text-dim">{problem}</span>
           </span>
         </li>
       ))}

@@ -24,7 +24,7 @@ export function KeyHelp() {
       open={open}
       onClose={() => keyHelpOpen.set(false)}
       title="Keyboard shortcuts"
-      description="None of these keys changes a cluster."
+      description="None of these shortcuts modifies a cluster."
       size="lg"
     >
       <dl className="columns-2 gap-8">

@@ -13,9 +13,12 @@ async function call(...asked: Parameters<ReturnType<typeof engineLink>['call']>)
     return await engineLink().call(...asked);
   } catch (error) {
     if (error instanceof ORPCError || connection.get().client === client) throw error;
-    throw new Error('The connection to the Synod engine was lost before it responded. A change may have been made.', {
-      cause: error,
-    });
+    throw new Error(
+      'The connection to the Synod engine was lost before it responded. If you requested a change, it may have been applied.',
+      {
+        cause: error,
+      },
+    );
   }
 }
 

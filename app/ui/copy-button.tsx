@@ -16,7 +16,8 @@ export function CopyButton(props: { label: string; text: string; disabled?: bool
     setCopied({ text, worked });
   };
   const result = copied?.text === text ? copied : null;
-  const said = result === null ? label : result.worked ? `${label}: copied` : `${label}: the browser did not allow it`;
+  const said =
+    result === null ? label : result.worked ? `${label}: copied` : `${label}: the browser did not allow copying`;
   const icon = result?.worked ? (
     <Check aria-hidden className="size-4 text-ok" />
   ) : (

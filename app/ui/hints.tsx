@@ -10,9 +10,9 @@ type Hint = readonly [text: string, place?: Place];
 
 const PLAN: Hint = ['The plan is under', 'settings'];
 const EXPORT: Hint = ['“Export the CA key” is under', 'access'];
-const CERTIFICATES: Hint = ['Certificates are replaced under', 'access'];
+const CERTIFICATES: Hint = ['To replace certificates, go to', 'access'];
 const STORE: Hint = ['“Destination and encryption” is under', 'backups'];
-const MEMBERS: Hint = ['Nodes are added, replaced, moved and removed under', 'nodes'];
+const MEMBERS: Hint = ['To add, replace, move or remove a node, go to', 'nodes'];
 
 /** Remedies without an entry are easy to find from the engine's sentence. */
 const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
@@ -33,7 +33,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   replaceNode: MEMBERS,
   replaceWithOtherPorts: MEMBERS,
   moveNode: MEMBERS,
-  startNode: ['Nodes are started with “Actions” under', 'nodes'],
+  startNode: ['To start a node, use “Actions” under', 'nodes'],
   unwatchPorts: ['To stop monitoring network paths that are blocked on purpose, go to', 'nodes'],
   endMaintenance: ['“End maintenance” is on', 'host'],
   checkHosts: ['“Check hosts” is under', 'fleet'],
@@ -52,16 +52,16 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   useCa: CERTIFICATES,
   useOwnCa: CERTIFICATES,
   replaceRoot: CERTIFICATES,
-  removeLab: ['In this window, the lab is called the trial cluster.'],
+  removeLab: ['To remove the lab, choose “Remove the trial cluster” in the Fleet menu.'],
   backUpFromNode: [
     'To back up the local data of one node, choose that node as the “Content” of a backup under',
     'backups',
   ],
-  scheduleBackups: ['“Turn on” is under', 'backups'],
+  scheduleBackups: ['To schedule backups, click “Turn on” under', 'backups'],
   giveS3Ca: STORE,
   giveS3Login: STORE,
   setProxy: ['The proxy is under', 'settings'],
-  setPrometheus: ['Set the address on the command line: `synod history prometheus URL`'],
+  setPrometheus: ['Set the Prometheus address on the command line: `synod history prometheus URL`'],
 };
 const withoutCluster: typeof hints = {
   ...hints,

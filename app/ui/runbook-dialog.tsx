@@ -19,7 +19,7 @@ export default function RunbookDialog({ first, onClose }: { first: Runbook; onCl
       onClose={onClose}
       size="xl"
       title={runbookTitles[shown]}
-      description="The commands are for a cluster called orders on the hosts db1, db2 and db3."
+      description="The commands use an example cluster named “orders” on the hosts db1, db2 and db3."
     >
       <div className="grid grid-cols-[200px_minmax(0,1fr)] items-start gap-5">
         <nav aria-label="Runbooks" className="sticky top-0 grid gap-0.5">

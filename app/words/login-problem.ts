@@ -19,7 +19,7 @@ const problems: Partial<Record<Failure['kind'], LoginProblem>> = {
   },
   noSshClient: {
     word: 'ssh missing',
-    sentence: "Connecting to this host requires this computer's ssh program, which cannot be used.",
+    sentence: "Synod needs this computer's ssh program to connect to this host, but cannot use the program.",
     takesSecret: false,
   },
 };

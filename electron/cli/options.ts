@@ -13,7 +13,10 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 
 /** `what`: the kind of thing whose name `--confirm` takes. */
 export function consentOptions<What extends string>(what: What) {
-  const named = { [`--confirm <${what}>`]: 'confirm without a prompt by repeating the name of what is being changed' };
+  const named = {
+    [`--confirm <${what}>`]:
+      'skip the confirmation prompt; the value must be the name of the item that you are changing',
+  };
   return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
 }
 

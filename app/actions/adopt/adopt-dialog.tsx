@@ -65,8 +65,8 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The CA key is not on this console. You can monitor, restart, fail over and destroy the cluster. For everything
-          else, export the CA key on the other console and import it here.
+          The CA key is not on this console. You can monitor, restart, fail over and destroy the cluster. For all other
+          actions, export the CA key on the other console and import it here.
         </p>
       )}
     </div>
@@ -97,7 +97,8 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
     <div className="grid gap-3">
       <fieldset disabled={props.isFixed}>
         <legend className="mb-1 text-xs font-medium text-dim">
-          Hosts to search. One host of the cluster is enough, because it stores a list of the other hosts.
+          Hosts to search. You need to select only one host of the cluster, because that host stores a list of the
+          others.
         </legend>
         <div className="max-h-56 overflow-y-auto rounded-lg border border-line">
           {hosts.map((host) => (
@@ -183,7 +184,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="CA key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: until you import the key, you can only monitor, restart, fail over and destroy'}
+            : 'not on this console: until you import the key, you can only monitor, restart, fail over and destroy the cluster'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

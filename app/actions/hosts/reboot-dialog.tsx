@@ -47,7 +47,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       </p>
       {children}
       {hasOwn && (
-        <p className="text-bad">The hosts of the trial cluster run on this computer, which Synod does not reboot.</p>
+        <p className="text-bad">
+          Synod does not reboot the hosts of the trial cluster, because they run on this computer.
+        </p>
       )}
       <TextField
         label="Command before the reboot (optional, runs as root)"
@@ -59,7 +61,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         <TextField label="Maintenance time per host" hint="your command must finish within this time" {...turn.field} />
         <TextField
           label="Maximum wait"
-          hint="for the maintenance lock, for the host to boot, and for its nodes to catch up"
+          hint="how long Synod waits for the maintenance lock, for the host to boot, and for its nodes to catch up"
           {...wait.field}
         />
       </div>

@@ -12,7 +12,7 @@ export function ViaField({ value, onChange }: { value: string; onChange: (via: s
     <TextField
       label="Jump hosts"
       placeholder="from the SSH configuration"
-      hint="in order, such as user@gate:22,inner; “none” connects directly"
+      hint="List the jump hosts in order, such as user@gate:22,inner. Enter “none” to connect directly."
       problem={viaProblem(value)}
       value={value}
       onChange={(event) => onChange(event.target.value)}

@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="For example, O=Example, CN=Orders CA. Have the request signed as a subordinate CA. The key stays on this console."
+            hint="For example, O=Example, CN=Orders CA. Ask your company's CA to issue a subordinate CA certificate for this request. The key stays on this console."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

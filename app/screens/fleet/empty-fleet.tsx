@@ -55,7 +55,7 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
           you apply the plan.
         </p>
         <ul className="grid gap-1 text-xs text-faint">
-          <li>You confirm each host key. A changed key is refused.</li>
+          <li>You confirm each host key. Synod refuses to connect if a host key changes.</li>
           <li>Synod opens only the cluster's own ports.</li>
         </ul>
         <div className="mt-auto flex flex-wrap gap-2 pt-2">

@@ -64,7 +64,7 @@ export function Notes() {
           />
           <Sentences
             tone="warning"
-            items={['An even number of voters tolerates no more failures than one voter fewer.']}
+            items={['The number of voters is even: four voters tolerate only as many failures as three.']}
           />
         </div>
       </Card>
@@ -75,7 +75,7 @@ export function Notes() {
         <Busy>Querying the hosts…</Busy>
         <p className="py-6 text-center text-dim">There are no entries yet.</p>
         <Fold title="Files on each host">
-          <p className="text-dim">Two files and a unit.</p>
+          <p className="text-dim">Each host has two files and a systemd unit.</p>
         </Fold>
       </Card>
     </>

@@ -61,7 +61,7 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
         incident or alert. A cluster outage is still reported.
       </p>
       <p className="text-dim">
-        Maintenance is refused if a cluster would lose its quorum, or has another host in maintenance.
+        Maintenance is refused if a cluster would lose its quorum, or if another of its hosts is already in maintenance.
       </p>
       <TextField
         label="Duration"

@@ -27,7 +27,11 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
   if (!engineReached) return unknown(`The Synod engine does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
-    return { level: 'unknown', answer: 'No node yet.', why: 'Synod monitors the health of a host once it has a node.' };
+    return {
+      level: 'unknown',
+      answer: 'No node yet.',
+      why: 'Synod starts to monitor the health of a host when you install a node on it.',
+    };
   if (state !== 'reachable') return unreached(host, nowUnixMs);
   if (health === null || health.level === 'unknown' || host.lastKnown !== null)
     return unknown(`${host.name} responds, but its monitoring agent sends no data.${lastHeard(host)}`);

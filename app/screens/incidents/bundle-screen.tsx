@@ -81,7 +81,7 @@ function About({ bundle }: { bundle: Bundle }) {
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
         </a>{' '}
         and was created at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} key names.
-        {bundle.replaceAddresses && ' Addresses are replaced.'}
+        {bundle.replaceAddresses && ' Addresses were replaced with placeholders.'}
       </p>
       {bundle.missing.length > 0 && (
         <Fold title={`Missing from the bundle (${bundle.missing.length})`}>

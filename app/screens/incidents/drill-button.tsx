@@ -69,7 +69,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
           {data && (
             <>
               {text === null && (
-                <p className="font-semibold">No failure that a drill can imitate was found in this period.</p>
+                <p className="font-semibold">In this period, Synod found no failure that a drill can imitate.</p>
               )}
               <p>{data.sentence}</p>
               <Missing texts={caveatsOf(data)} />

@@ -146,7 +146,7 @@ const fields = [
   [
     'slowFactor',
     'Slow commits, multiple of usual latency',
-    'The p99 commit latency is compared with its median over ten minutes.',
+    'Synod compares the p99 commit latency with the usual latency, which is the median p99 over ten minutes.',
   ],
   ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;

@@ -26,7 +26,7 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 export const adoptCommands = [
   command('cluster adopt', {
     about:
-      "start managing an existing cluster, or pick up another console's changes, by reading the cluster description stored on the hosts",
+      "start managing an existing cluster, or load another console's changes; this command reads the cluster description stored on the hosts",
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',
@@ -51,7 +51,7 @@ export const adoptCommands = [
     },
   }),
   command('cluster export-keys <cluster>', {
-    about: 'write the CA key to an encrypted file, for another console or as a backup',
+    about: 'write the CA key to an encrypted file, which you can import into another console or keep as a backup',
     options: { ...outOption, ...passphraseOption },
     async run({ out: file, ...given }, client) {
       const { clusterId, name } = await storedCluster(client, given.cluster);

@@ -54,9 +54,9 @@ export const alertCommands = [
     about: 'add an alert receiver: Alertmanager, a webhook, email or a heartbeat URL',
     options: { ...receiverOptions, ...whyOption },
     notes: `
-URLs are treated as secrets. Specify "-" to read a URL from stdin. Teams, Discord and Google Chat
-are recognised by their URLs. Other webhooks receive Alertmanager's payload, with an additional
-"text" field that Slack and Mattermost display.`,
+URLs are treated as secrets. To read a URL from stdin, specify "-" in place of the URL. Teams,
+Discord and Google Chat are recognised by their URLs. Other webhooks receive Alertmanager's
+payload, with an additional "text" field that Slack and Mattermost display.`,
     prepare: (given) => receiverIn(given),
     async run(given, client, receiver) {
       await changeAlerts(given, client, { kind: 'add', receiver });

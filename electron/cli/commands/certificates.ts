@@ -43,9 +43,9 @@ This command does not need a quorum, works with expired certificates, and skips 
 not respond. A node is restarted only if its release is too old to reload certificates. If the
 command is interrupted, run it again.
 
-If the CA has expired, it is replaced too. If the CA key is lost, --authority implies --hold.
-Switching to a different root CA with --own-ca or --ca requires --authority, because clients
-need new certificate files.`,
+If the CA has expired, the command also replaces the CA. If the CA key is lost, --authority
+pauses as if you had also specified --hold. Switching to a different root CA with --own-ca or
+--ca requires --authority, because clients need new certificate files.`,
     prepare({ hold, authority }) {
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
@@ -111,7 +111,8 @@ need new certificate files.`,
   }),
   group('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
   command('auth client-ca add <files...>', {
-    about: 'accept client certificates issued by a CA; in a chain, only the CA furthest from the root is trusted',
+    about:
+      'accept client certificates issued by a CA; if you pass a certificate chain, only the CA furthest from the root is trusted',
     options: previewedOptions,
     run: (given, client) =>
       changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),
@@ -128,9 +129,9 @@ need new certificate files.`,
     about: 'import an intermediate CA, or the certificate that was issued for a signing request',
     options: passphraseOption,
     notes: `
-The files must contain the certificate chain up to the root, and the private key unless it was
-created by "ca request". The supported formats are PEM, DER, PKCS #7 (.p7b) and Vault's JSON.
-The private key is stored unencrypted in the state directory.`,
+The files must contain the certificate chain up to the root. They must also contain the private
+key, unless "ca request" created that key. The supported formats are PEM, DER, PKCS #7 (.p7b)
+and Vault's JSON. The private key is stored unencrypted in the state directory.`,
     engine: 'anew',
     prepare: async (given) => ({
       name: parseName(given.name),

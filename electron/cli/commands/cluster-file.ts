@@ -43,7 +43,8 @@ export const applyOptions = {
 type FileOptions = Given<typeof applyOptions> & { readonly file: string; readonly cluster?: string };
 
 export const clusterFileCommand = command('cluster file [cluster]', {
-  about: 'print the cluster configuration as YAML, without secrets, for "cluster plan" and "cluster apply"',
+  about:
+    'print the cluster configuration as YAML, without secrets; you can pass this YAML to "cluster plan" and "cluster apply"',
   options: { '--schema': 'print the JSON schema for cluster files' },
   engine: 'none',
   run(given) {

@@ -44,7 +44,7 @@ export const clusterCommands = [
   }),
   command('cluster unwatch <cluster>', {
     about:
-      'stop reporting network paths to client ports that are currently blocked; monitoring of a path resumes once it works again',
+      'stop reporting the currently blocked network paths to client ports; each path is monitored again as soon as it works',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
@@ -54,7 +54,7 @@ export const clusterCommands = [
     },
   }),
   command('cluster disarm <cluster>', {
-    about: 'disarm the alarms that clients activated; other alarms clear when their cause is resolved',
+    about: 'disarm the alarms that were raised by clients; other alarms clear when their cause is resolved',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));
@@ -78,12 +78,13 @@ export const clusterCommands = [
     notes: `
 Abandoning cancels the addition of a node that is still joining. If a node's data was being
 moved, the node keeps whichever directory has the complete data. Settings revert to the values
-that were last applied. A certificate rotation is abandoned only if no other change is
-unfinished. The hosts are updated by the next "cluster apply".
+that were last applied. A certificate rotation is abandoned only when it is the only unfinished
+change. Run "cluster apply" afterwards to update the hosts.
 
-You can abandon "cluster destroy" as long as it has not deleted anything. You can abandon a
-restore or recovery as long as the restored nodes have not served clients. In both cases, the
-nodes start immediately with their previous data.`,
+You can abandon "cluster destroy" as long as it has not deleted anything. If it has already
+stopped nodes, run "cluster apply" afterwards to start them. You can abandon a restore or
+recovery as long as the restored nodes have not served clients. When you abandon a restore or
+recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);
       refuseOtherName(given, name);

@@ -25,7 +25,7 @@ export const consoleCommands = [
     },
   }),
   command('serve', {
-    about: 'run the console and print its address, for a browser on this computer',
+    about: 'run the console and print its address, which you can open in a browser on this computer',
     options: {
       '--port <port>': {
         about: 'port to listen on at 127.0.0.1; 0 selects a free port',

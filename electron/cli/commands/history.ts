@@ -65,7 +65,7 @@ export const historyCommands = [
     },
   }),
   command('history export', {
-    about: 'export all samples of a period, for "promtool tsdb create-blocks-from openmetrics"',
+    about: 'export all metric samples of a period, as input for "promtool tsdb create-blocks-from openmetrics"',
     options: { ...periodOptions('1d'), '--out <file>': 'output file (default: stdout, even with --json)' },
     engine: 'reading',
     async run({ out: file, ...given }, client) {

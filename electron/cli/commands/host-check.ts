@@ -19,11 +19,11 @@ const options = {
   '--peer-port <port>': portNumber('peer port to check (default: 2380)'),
   '--client-port <port>': portNumber('client port to check (default: 2379)'),
   '--heartbeat <ms>': {
-    about: 'heartbeat interval against which network and disk latency are checked (default: 50)',
+    about: 'check whether network and disk latency are low enough for this heartbeat interval (default: 50)',
     parse: milliseconds({ min: 1, max: 10_000 }),
   },
   '--election-timeout <ms>': {
-    about: 'election timeout against which disk latency is checked (default: 300)',
+    about: 'check whether disk latency is low enough for this election timeout (default: 300)',
     parse: milliseconds({ min: 10, max: 60_000 }),
   },
   '--fix <check>': 'fix the problem found by this check, as root; shows the commands and asks for confirmation',

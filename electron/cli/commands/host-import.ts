@@ -51,7 +51,8 @@ interface Imported {
 }
 
 export const importCommand = command('host import [aliases...]', {
-  about: 'add hosts from ~/.ssh/config or an Ansible inventory; if none are selected, list the available hosts',
+  about:
+    'add hosts from ~/.ssh/config or an Ansible inventory; if you do not select any hosts, list the hosts that can be added',
   options,
   engine: 'anew',
   prepare({ all, aliases, group, inventory, labelFrom = '', flags }) {

@@ -107,7 +107,8 @@ export const hostCommands = [
     },
     notes: `
 The command waits for each host's nodes to catch up, and stops at the first failure. If you run
-the command again within a day, it resumes. The computer that runs Synod is never rebooted.`,
+the command again within a day, it continues where it stopped. The computer that runs Synod is
+never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedFleet(client);
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
@@ -120,7 +121,7 @@ the command again within a day, it resumes. The computer that runs Synod is neve
   command('host remove <host>', {
     about: 'remove a host from the fleet; the host must have no nodes',
     options: {
-      '--gone': 'treat the host as permanently lost, and ignore any files that removed nodes left on it',
+      '--gone': 'treat the host as permanently lost, and ignore any files left on it by nodes that were removed',
       ...consentOptions('host'),
     },
     async run(given, client) {

@@ -130,7 +130,7 @@ export const incidentCommands = [
         parse: wholeNumber(2, 1000),
       },
       '--slow-floor-ms <n>': {
-        about: 'minimum latency at which commits can count as slow',
+        about: 'never treat commits as slow if their latency is below this value',
         parse: milliseconds({ min: 1, max: 60_000 }),
       },
     },

@@ -58,8 +58,7 @@ export const keyCommands = [
     },
   }),
   command('kv put <key> [value]', {
-    about:
-      'create a key, or update an existing key if you pass its revision with --seen; an updated key keeps its lease',
+    about: 'create or update a key; to update a key, pass its revision with --seen; an updated key keeps its lease',
     args: { value: 'value to write (default: read from stdin as is; at a terminal, the final newline is removed)' },
     options: { ...clusterOption, ...seenOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {

@@ -15,8 +15,9 @@ import { portNumber, whyOption, yesOption } from '../options.ts';
 import { describeQuorum } from './plan-text.ts';
 
 const notes = `
-The command shows the steps and their effect on the quorum, then asks for confirmation. --yes
-also accepts any write downtime and data deletion. If the command is interrupted, run it again.
+The command shows the steps and their effect on the quorum, then asks for confirmation. With
+--yes, you skip the prompt and agree to any write downtime and data deletion that the change
+causes. If the command is interrupted, run it again.
 Exit codes: 1 refused or failed; 2 preview only.`;
 const node = 'name, ID or host of the node';
 const changeOptions = {

@@ -65,13 +65,15 @@ computer. "backup list" shows the periods that can be restored. The log is read 
 cluster's backup destination, unless you specify an S3 URL, HOST:/DIRECTORY or a local
 directory instead of a file.
 
---into keeps the cluster's hosts, ports, certificates and settings, and asks for confirmation.
-The replaced data stays on the hosts, so that "cluster undo-restore" can roll back to it.
+With --into, the command asks for confirmation, and the cluster keeps its hosts, ports,
+certificates and settings. The replaced data stays on the hosts, so that "cluster undo-restore"
+can roll back to it.
 Exit code 2 means that only a preview was shown.
 
---name and --hosts create a cluster with a new ID and new certificates. For a new cluster,
---bump-revision 0 keeps the revision and history. If a restore into a new cluster is
-interrupted, "cluster create" can resume it without the file argument.`,
+With --name and --hosts, the backup is restored into a new cluster with a new ID and new
+certificates. For a new cluster, --bump-revision 0 keeps the revision and history. If a restore
+into a new cluster is interrupted, you can resume it with "cluster create", without specifying
+the backup file again.`,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)
@@ -156,15 +158,16 @@ interrupted, "cluster create" can resume it without the file argument.`,
         "exclude these nodes from the recovered cluster; the recovery still uses their data, unless the replicas' logs have diverged",
       ),
       '--accept-loss':
-        'continue even if all current data is lost, or if data that exists only in the memory of a running node cannot be saved',
+        'continue even if all current data would be lost, or if data that exists only in the memory of a running node cannot be saved',
       ...inPlaceOptions,
     },
     notes: `
 The command reads every remaining disk and shows which data may be lost. The nodes on reachable
 hosts then resume service with the same endpoints and certificates, and their old data is set
-aside. All other nodes are rejected from then on. The recovery stops if a lost host responds
-before the recovered nodes have served clients. If the command is interrupted, run it again or
-run "cluster abandon". Exit code 2 means that only a preview was shown.`,
+aside. From then on, the recovered cluster rejects any node that was left out of the recovery.
+The recovery stops if a lost host responds before the recovered nodes have served clients. If
+the command is interrupted, run it again or run "cluster abandon". Exit code 2 means that only a
+preview was shown.`,
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
       const { clusterId, name } = cluster;

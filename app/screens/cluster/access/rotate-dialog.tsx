@@ -35,9 +35,9 @@ function Renew(props: ClusterDialogProps) {
       order={{ authority, hold, clients }}
     >
       <p>
-        Gives the nodes new keys and certificates, which they load while they run. This needs no quorum and works even
-        if the certificates have expired. Client certificates are replaced only if they expire within 30 days. If an
-        earlier replacement was interrupted, Synod resumes it.
+        Gives the nodes new keys and certificates. The nodes load them without restarting. This needs no quorum and
+        works even if the certificates have expired. Client certificates are replaced only if they expire within 30
+        days. If an earlier replacement was interrupted, Synod resumes it.
       </p>
       <CheckField
         label="Replace the clients' certificates too"
@@ -90,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="Clients with old certificates are refused afterwards. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier."
+        hint="With this option, clients that still use old certificates are refused. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier."
         checked={finish}
         onChange={setFinish}
       />
@@ -156,7 +156,8 @@ function Rotation(
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
         <p className="mt-1 text-xs text-faint">
-          If the root CA changes, replace the cluster's CA too, because clients must switch to the new root.
+          If you change to a different root CA, replace the cluster's CA too, because clients must switch to the new
+          root.
         </p>
       </Fold>
       {isEarlier && (

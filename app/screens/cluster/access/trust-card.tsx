@@ -46,7 +46,7 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
       <p className="pb-2 text-xs text-dim [overflow-wrap:anywhere]">
         {ca === null
           ? "Clients verify the nodes with the cluster's own CA."
-          : `Clients verify the nodes with the root ${ca.root}, through ${ca.subject}, until ${formatDate(ca.untilUnixMs)}.`}
+          : `Clients verify the nodes with the root CA ${ca.root} and the intermediate CA ${ca.subject}, valid until ${formatDate(ca.untilUnixMs)}.`}
         {ca?.hasKey === false && (
           <span className="font-medium text-warn"> The intermediate CA's key is not on this computer.</span>
         )}

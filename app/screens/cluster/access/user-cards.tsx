@@ -158,7 +158,9 @@ function NamedList<Row extends { name: string }>(props: {
           </ul>
           {rows.length === 0 && <p className="text-dim">No {noun} matches.</p>}
           {rows.length > MOST_ROWS && (
-            <p className="pt-2 text-xs text-faint">Filter to see the other {formatCount(rows.length - MOST_ROWS)}.</p>
+            <p className="pt-2 text-xs text-faint">
+              Use the filter to find the other {formatCount(rows.length - MOST_ROWS)}.
+            </p>
           )}
         </ScrollRegion>
       )}

@@ -227,7 +227,7 @@ function PreviewedChange(
             {callers.length > 0 && <Callers callers={callers} />}
             {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
               <p>
-                No client is known to have sent a request in the last hour. Any client that sends a request later must
+                Synod has no record of client requests in the last hour. Once authentication is on, every client must
                 authenticate as a user.
               </p>
             )}

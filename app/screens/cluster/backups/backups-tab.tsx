@@ -90,7 +90,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
         </Button>
         <p className="text-dim">
           {backups?.length === 0 && 'No backups are known yet. '}A backup is one file with all acknowledged writes. The
-          cluster keeps running.
+          cluster keeps running during a backup.
         </p>
       </div>
       <FailureNote failure={error} />

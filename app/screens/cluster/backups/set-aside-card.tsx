@@ -33,7 +33,9 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
       <FailureNote failure={failure} />
       {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
       {found?.generations.length === 0 && (
-        <p className="py-2 text-dim">No set-aside data was found. An in-place restore keeps the previous data here.</p>
+        <p className="py-2 text-dim">
+          No set-aside data was found. After an in-place restore, the data that it replaced is listed here.
+        </p>
       )}
       <ul>
         {generations.map(({ generation, untilUnixMs, hasServed, copies }) => (
@@ -60,7 +62,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             title="Delete all set-aside data"
             verb="Delete"
             danger
-            said="Frees the disk space, except on nodes that a recovery excluded from the cluster. You cannot roll back afterwards."
+            said="Frees the disk space, except on nodes that were excluded from the cluster during a recovery. You cannot roll back afterwards."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />

@@ -102,8 +102,8 @@ function PeriodLine({ period }: { period: Period | undefined }) {
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: these lists are based on only the
-      top three entries recorded in every five-second interval.{' '}
+      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: the lists for this period count
+      only the top three entries of each five-second interval.{' '}
       <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
         Show the last minute
       </Button>

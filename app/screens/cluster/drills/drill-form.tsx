@@ -153,7 +153,7 @@ function Consequences({ preview }: { preview: DrillPreview }) {
         <dt>Aborted if</dt>
         <dd>{aborts.join(', or ')}</dd>
         <dt>To undo</dt>
-        <dd>Stop the drill. However a drill ends, it removes the faults that it injected.</dd>
+        <dd>Stop the drill. A drill removes the faults that it injected, no matter how it ends.</dd>
       </dl>
     </>
   );

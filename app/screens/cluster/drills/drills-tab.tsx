@@ -157,7 +157,7 @@ function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }
         <p className="mr-auto text-dim">
           {state === 'ended'
             ? `The first run used seed ${firstSeed}.`
-            : `The current seed is ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Further runs start while this window is open.'}`}
+            : `The current seed is ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Keep this window open so that the remaining runs can start.'}`}
         </p>
         {state === 'running' && (
           <Button size="sm" onClick={() => changeSeries(clusterId, { state: 'last' })}>

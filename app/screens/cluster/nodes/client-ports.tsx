@@ -34,7 +34,7 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
   const pathOf = (from: number, to: number) =>
     (reached ? clients.paths : []).find((path) => path.from === from && path.to === to);
   return (
-    <Card title="Client ports" aside="checked with a new connection and a read every few seconds">
+    <Card title="Client ports" aside="checked every few seconds by opening a new connection and sending a read">
       <div className="overflow-x-auto">
         <table className="w-full border-separate border-spacing-1">
           <TableHead

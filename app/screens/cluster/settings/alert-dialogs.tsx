@@ -49,8 +49,8 @@ export function SilenceDialog(props: ClusterDialogProps) {
       change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
     >
       <p>
-        When the silence ends, alerts are sent for any remaining problems. Silencing a single host never suppresses an
-        outage alert.
+        When the silence ends, alerts are sent for any remaining problems. If you silence only one host, outage alerts
+        are still sent.
       </p>
       <SelectField
         label="Alerts about"
@@ -84,7 +84,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
     >
       <TextField
         label="Report a problem after"
-        hint="For a node that is down, the delay is six times as long, so that a restart is not reported."
+        hint="A node that is down is reported only after six times this delay, so that a restart does not cause an alert."
         problem={typeof afterMs === 'number' ? null : afterMs.message}
         value={after}
         onChange={(event) => setAfter(event.target.value)}
@@ -114,7 +114,7 @@ const meanings: Readonly<Record<Kind, string>> = {
   webhook: 'The nodes post to a chat tool, or to any service that accepts the Alertmanager webhook format.',
   mail: 'The nodes send an email when a problem starts and another when it is resolved.',
   heartbeat:
-    'A node requests this URL once per minute while the cluster is serving clients. The receiver can detect a site failure because the requests stop.',
+    'A node requests this URL once per minute while the cluster is serving clients. If the whole site fails, the requests stop, so the receiver can detect the failure.',
 };
 
 const formats = [

@@ -42,7 +42,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
         <WorkRow
           title="Plan"
           verb="Review"
-          said="Checks the hosts, and shows the changes that bring them to the desired state."
+          said="Checks the hosts, and shows what must change on them to reach the desired state."
           testId="apply-open"
           onClick={() => openClusterDialog('apply', clusterId)}
         />

@@ -56,7 +56,7 @@ function SaveThenApply(
   return (
     <ChangeDialog
       {...dialog}
-      description="Saving shows the plan. No host is changed until you apply the plan."
+      description="After you save, Synod shows the planned changes. No host is changed until you apply the plan."
       verb="Save"
       runsOnEnter
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
@@ -86,7 +86,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       {cluster.hasUnrecordedMembers && (
         <p>
           The cluster's membership was changed outside this console. If an etcd client made the change, apply this plan
-          to record it.
+          to record the new membership.
         </p>
       )}
       {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}

@@ -54,7 +54,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <VerifiedView verified={verified} />
           <CheckField
             label="Raise the revision and compact the history"
-            hint="Makes clients reload their data if they have seen revisions newer than the backup. Without this option, the watches of these clients miss changes."
+            hint="Makes clients reload their data if they have seen revisions newer than the backup. Without this option, these clients miss changes to the keys that they watch."
             checked={raises}
             onChange={setRaises}
           />

@@ -81,8 +81,8 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         >
           <p>
             From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
-            remain listed as findings. The nodes on this host also reset their baselines. This resolves alerts about
-            reduced speeds and about missing drives, storage paths and network links.
+            remain listed as findings. The nodes on this host also reset their baselines. Resetting the baselines
+            resolves alerts about reduced speeds and about missing drives, storage paths and network links.
           </p>
         </ChangeDialog>
       )}

@@ -47,7 +47,7 @@ function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at:
       title="Memory errors since boot"
       section={section}
       at={at}
-      none="This host does not report memory errors."
+      none="This host provides no data about memory errors."
     >
       <ul className="grid gap-2">
         {section?.found.map(({ name, corrected, uncorrected, modules }) => (

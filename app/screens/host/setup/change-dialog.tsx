@@ -56,7 +56,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
-        hint="only needed for a key that is not known yet, for example on a new route to the host"
+        hint="Needed only if Synod does not know the host key yet, for example when you connect by a new route."
         value={fingerprint}
         onChange={(event) => setFingerprint(event.target.value.trim())}
       />

@@ -61,7 +61,10 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
     >
       <div className="grid gap-3" data-testid="host-removal">
         {carried.length === 0 && (
-          <p>This console deletes the host's login and history. Nothing is changed on the host.</p>
+          <p>
+            This console deletes the login settings and history that it stores for the host. Nothing is changed on the
+            host.
+          </p>
         )}
         {counted.map((node) => (
           <CountedNode key={node.nodeId} node={node} onAsk={(kind) => setAsked({ kind, node })} />
@@ -117,7 +120,7 @@ function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: str
   if (isReached && cluster.lifecycle === 'destroying')
     return `${still} To clean up ${host}, open ${cluster.name} and destroy the cluster again.`;
   return isReached
-    ? `${still} The host responds, so delete these files first.`
+    ? `${still} The host is reachable, so delete the node's files before you remove the host.`
     : `${still} If ${host} is lost, you can remove it anyway. If the host comes back, delete the files manually.`;
 }
 

@@ -68,7 +68,7 @@ export function UndoDialog(props: {
       onClose={props.onClose}
       title={form === null ? 'Undo' : 'Undo the changes since a time'}
       verb="Undo"
-      note="An undo creates new writes and can be reverted. Writes made after this preview are kept."
+      note="The changes are undone with new writes, which you can also undo. Writes made after this preview are kept."
       testId="undo-run"
       asksWhy
       order={question && { clusterId, ...question, seen, archive }}

@@ -75,7 +75,9 @@ export function VersionList(props: {
           </Button>
         )}
         {hasMore && onMore === null && (
-          <p className="px-2 py-1 text-xs text-faint">For older versions, read at an earlier revision.</p>
+          <p className="px-2 py-1 text-xs text-faint">
+            To see older versions, enter an earlier revision in “At revision”.
+          </p>
         )}
         {isCompacted && <p className="px-2 py-1 text-xs text-faint">Older versions were compacted.</p>}
       </ScrollRegion>
