@@ -30,7 +30,7 @@ function originOf(content: BackupContent): Line[] {
   if (replayed !== undefined) {
     const made =
       replayed.revisionAtUnixMs === null
-        ? 'its time is not recorded'
+        ? 'written at an unknown time'
         : `written at ${formatMoment(replayed.revisionAtUnixMs)}`;
     return [
       ['cluster', `${clusterName} (${clusterId})`],

@@ -157,7 +157,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       onClose={onClose}
       size="lg"
       title={`Scheduled backups of ${cluster.name}`}
-      description="This takes effect without a restart. Test the backups afterwards."
+      description="These settings take effect without restarting the nodes. After saving, test the backups."
       verb="Save"
       mayRun={keep !== null && recipients !== null && store?.success !== false}
       asksWhy
