@@ -141,7 +141,10 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
   const losses = shown?.losses ?? [];
-  const ofLosses = losses.length > 0 && { label: 'Accept these losses for clients or data', hint: losses.join(' ') };
+  const ofLosses = losses.length > 0 && {
+    label: 'Accept these consequences for clients or data',
+    hint: losses.join(' '),
+  };
   const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses] }, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
@@ -319,7 +322,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
         <TextField
           label={`Type ${confirm.called ?? confirm.name} to confirm${confirm.that ? ` that ${confirm.that}` : ''}`}
           className="max-w-md"
-          problem={confirm.name.startsWith(typed) ? null : 'This does not match.'}
+          problem={confirm.name.startsWith(typed) ? null : 'The text you typed does not match.'}
           value={typed}
           onChange={(event) => setGiven({ ...given, typed: event.target.value })}
         />

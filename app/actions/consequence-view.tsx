@@ -59,7 +59,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
             <span className="font-medium text-ok">resume</span>
           ) : consequence.expectedUnavailabilityMs === null ? (
             <span className="font-medium text-bad">
-              {consequence.undo === null ? 'permanently' : 'until this is undone'}
+              {consequence.undo === null ? 'permanently' : 'until you undo the action'}
             </span>
           ) : consequence.expectedUnavailabilityMs === 0 ? (
             'not at all'

@@ -20,6 +20,6 @@ export const stepsPreview: Previewing<
     ) : failure === undefined || failure.kind === 'badInput' ? (
       <InOrder runs={runs} />
     ) : (
-      <p className="text-dim">The steps are unknown: {failure.message}</p>
+      <p className="text-dim">Could not preview the steps: {failure.message}</p>
     ),
 };

@@ -30,7 +30,7 @@ const { count, rate, bytes, traffic, time, p99, share } = units;
 const full = (value: number, word: string) => ({
   ...share,
   max: 1,
-  limit: { value, text: `${word} from ${formatPercent(value)}` },
+  limit: { value, text: `${word} at ${formatPercent(value)} or more` },
 });
 /** In a year's chart, the growth of the last week must not be cut off as a spike. */
 const size = { ...bytes, showsSpikes: true };
@@ -51,7 +51,7 @@ export const metricLooks = {
   commitP99Ms: {
     ...p99,
     title: 'Commit latency',
-    limit: { value: NOTICED_COMMIT_MS, text: `slow from ${NOTICED_COMMIT_MS} ms` },
+    limit: { value: NOTICED_COMMIT_MS, text: `slow at ${NOTICED_COMMIT_MS} ms or more` },
   },
   decidedUpTo: { ...slots, title: 'Log progress' },
   appliedUpTo: { ...slots, title: 'Applied log' },

@@ -79,7 +79,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
             {all === null
               ? 'Reading…'
               : all.length === 0
-                ? 'Nothing has been written yet.'
+                ? 'There are no log lines yet.'
                 : 'No line matches the filter.'}
           </p>
         ) : (

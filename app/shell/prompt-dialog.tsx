@@ -124,7 +124,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
         )}
         {prompt.kind !== 'questions' && (
           <CheckField
-            label="Save it in this computer's keyring"
+            label="Save the secret in this computer's keyring"
             hint={
               prompt.canKeep
                 ? 'If you do not save the secret, it is kept only until Synod exits.'

@@ -19,7 +19,7 @@ const problems: Partial<Record<Failure['kind'], LoginProblem>> = {
   },
   noSshClient: {
     word: 'ssh missing',
-    sentence: "Synod needs this computer's ssh program to connect to this host, but cannot use the program.",
+    sentence: "Synod cannot use this computer's ssh program, which is required to connect to this host.",
     takesSecret: false,
   },
 };

@@ -15,7 +15,7 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 export function consentOptions<What extends string>(what: What) {
   const named = {
     [`--confirm <${what}>`]:
-      'skip the confirmation prompt; the value must be the name of the item that you are changing',
+      'skip the confirmation prompt; the value must be the name of the affected object, such as the cluster or host',
   };
   return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
 }

@@ -3,7 +3,7 @@ export const topics: Readonly<Record<string, string>> = {
   'exit-codes': `0   success
 1   the command or a check failed
 2   usage error; nothing was changed
-130 interrupted with Ctrl-C; 143 by SIGTERM, 129 by SIGHUP
+130 interrupted with Ctrl-C (the code is 143 for SIGTERM and 129 for SIGHUP)
 
 Some commands have additional exit codes, which are listed in their --help. A command
 that only shows a preview of a change exits with 2. "cluster plan" and "cluster apply"
@@ -11,10 +11,13 @@ exit with 64 on a usage error.`,
 
   consent: `Commands that stop writes, delete data or show a preview ask for confirmation. At a
 terminal, answer yes or no, or type the name of the object to be deleted.
+"cluster adopt", and "cluster apply" without --file, do not ask: they only show a
+preview unless you pass --yes.
 
-In a script, pass --yes, or --confirm NAME if the command supports it. Otherwise nothing
-is changed, and the exit code is 2. Exceptions:
-  "node stop", "node kill", restarts, failovers and partitions warn, but run without --yes.
+In a script, pass --yes, or --confirm NAME if the command supports it. Without either
+option, nothing is changed and the exit code is 2. Exceptions:
+  "node stop", "node kill", restarts, failovers and partitions run even without --yes,
+  after printing a warning.
   Membership changes require --yes, even if you pass --confirm.
   A cluster file that deletes nodes requires --confirm with the names of those nodes.
   Shell commands in a drill file require --allow-commands.`,
@@ -39,6 +42,6 @@ SSH_AUTH_SOCK    the SSH agent for logins`,
 On hosts:
   ~/.synod                programs, nodes and their data
   /opt/synod, /etc/synod, /var/lib/synod
-                          programs, nodes and their data with --place system
+                          programs, nodes and their data, if installed with --place system
 "synod cluster destroy" deletes nodes and their files.`,
 };

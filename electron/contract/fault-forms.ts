@@ -48,7 +48,8 @@ export function readSetting(
 }
 
 export const ABOUT_CLIENTS = 'affect only clients at these addresses, networks or hosts, separated by commas';
-export const ABOUT_LAYER = 'where a client fault is injected; default: in the kernel if Synod has root access';
+export const ABOUT_LAYER =
+  'whether to inject a client fault in the kernel or in the node process; by default, clusters in system installation mode use the kernel where possible';
 
 /** An empty text is refused: a script's unset variable must not select all clients. */
 export function readClients(text: string): string[] | Unreadable {

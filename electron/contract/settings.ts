@@ -111,7 +111,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   listenMetrics: {
     label: 'Metrics port',
-    meaning: 'port that serves health checks and metrics without certificates',
+    meaning: 'port for health checks and metrics that requires no client certificate',
     forms: `a port of 1024 or higher, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
     read: (text) => {
       if (text === 'off') return null;
@@ -165,7 +165,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'site to which leadership is transferred whenever a transfer is safe',
+    meaning: 'preferred site for the leader (leadership moves there automatically when it is safe)',
     forms: "a value of the hosts' site label, or off",
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,

@@ -55,12 +55,12 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
   return (
     <div className="grid gap-2" data-testid="adopted">
       <p>
-        This console now has record {adopted.sequence} of {adopted.name}.
+        This console has adopted {adopted.name} (version {adopted.sequence} of its cluster record).
       </p>
       {added.length > 0 && (
         <p>
-          Added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen, then adopt the cluster
-          again to fetch the certificates from these hosts.
+          These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen, then
+          adopt the cluster again to fetch the certificates from these hosts.
         </p>
       )}
       {!adopted.hasKey && (
@@ -124,7 +124,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
           <TextField
             label="Cluster"
             placeholder="detected automatically"
-            hint="name or ID, if the hosts have several clusters"
+            hint="Enter a name or ID if the hosts have several clusters."
             value={fields.cluster}
             onChange={(event) => onChange({ ...fields, cluster: event.target.value })}
           />
@@ -163,7 +163,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Sentences
           tone="warning"
           items={[
-            'This console does not know the CA yet. Compare the fingerprint with the other console before you adopt the cluster.',
+            'This console does not know the CA yet. Before you adopt the cluster, check that the other console shows the same CA fingerprint.',
           ]}
         />
       )}
@@ -171,15 +171,17 @@ function AdoptionView({ found }: { found: Adoption }) {
       <dl className="grid grid-cols-[110px_1fr] gap-y-1 rounded-lg border border-line bg-bg px-3 py-2.5">
         <Fact term="cluster">
           <b className="font-semibold">{found.name}</b>{' '}
-          <span className="font-mono text-xs text-dim">{found.clusterId}</span>, {found.place} place
+          <span className="font-mono text-xs text-dim">{found.clusterId}</span>, installed in {found.place} mode
         </Fact>
-        <Fact term="standing">{standings[found.standing]}</Fact>
-        <Fact term="last">
+        <Fact term="status">{standings[found.standing]}</Fact>
+        <Fact term="last operation">
           "{last.title}" by {last.who}, {formatDateTime(last.startedAtUnixMs)}: {results[last.result]}
         </Fact>
         <Fact term="CA">
           <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
-          <span className="text-dim">{found.isAuthorityKnown ? 'known here' : 'first seen here'}</span>
+          <span className="text-dim">
+            {found.isAuthorityKnown ? 'known to this console' : 'not yet known to this console'}
+          </span>
         </Fact>
         <Fact term="CA key">
           {found.hasKey

@@ -22,7 +22,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
       </p>
       {nextStep && (
         <div>
-          <p className="eyebrow mb-1">Advice at that time</p>
+          <p className="eyebrow mb-1">Advice given when the operation failed</p>
           <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">
             <Prose text={nextStep} />
             {hintsFor(remedies)}

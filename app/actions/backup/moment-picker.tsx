@@ -101,7 +101,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
-            No periods found. The log is archived only while the “Record changes” setting is on.
+            No periods can be restored. The log is archived only while the “Record changes” setting is on.
           </li>
         )}
       </ul>

@@ -11,7 +11,7 @@ export function RecipientsField({ value, onChange }: { value: string; onChange: 
     <TextField
       label="Encrypt to"
       placeholder="not encrypted"
-      hint="Public keys created with age-keygen. The backup cannot be restored without one of the matching secret keys."
+      hint="Enter public keys created with age-keygen. The backup cannot be restored without one of the matching secret keys."
       problem={recipientsIn(value) === null ? 'enter age public keys, which start with "age1"' : null}
       value={value}
       onChange={(event) => onChange(event.target.value)}

@@ -66,7 +66,7 @@ export function VerifiedView({ verified }: { verified: UseQueryResult<BackupCont
         <CircleCheck aria-hidden className="size-4 text-ok" />{' '}
         {'replayed' in manifest
           ? 'The log was replayed to the requested point in time, and all checksums match.'
-          : 'The backup is complete. Its SHA-256 matches.'}
+          : 'The backup is complete. Its SHA-256 checksum is correct.'}
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">
         {lines.map(([term, value]) => (

@@ -26,7 +26,7 @@ export function CaChoice({ value, onChange, canKeep = false }: Props) {
   return (
     <div>
       <SelectField
-        label="CA that signs the certificates that nodes present to clients"
+        label="CA that signs the nodes' client-facing certificates"
         value={value === null ? OWN : (value ?? '')}
         options={[
           ...(canKeep ? [{ value: '', label: 'Unchanged' }] : []),

@@ -140,7 +140,7 @@ function FilePlanView({ plan }: { plan: FilePlan }) {
       {newHosts.length > 0 && (
         <section aria-label="New hosts">
           <h3 className="mb-1 text-xs font-semibold text-dim">
-            New hosts, which are checked once they are in the fleet
+            New hosts (Synod checks them after adding them to the fleet)
           </h3>
           <ul className="rounded-lg border border-line bg-bg">
             {newHosts.map(({ name: host, login, fingerprint }) => (

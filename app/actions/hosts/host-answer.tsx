@@ -31,7 +31,7 @@ export function HostAnswer({ host }: { host: HostView }) {
             {offeredKey.jumpHost === undefined ? host.name : `the jump host ${offeredKey.jumpHost}`}
           </h3>
           <p className="mt-1 text-dim">
-            This host key is not known yet. Compare its fingerprint with the output of this command on the host:{' '}
+            This host key is not known yet. Run this command on the host and compare the fingerprints:{' '}
             <code className="block font-mono text-xs">ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code>
           </p>
           <p className="my-2.5 rounded-md bg-bg px-3 py-2 font-mono text-xs break-all" data-testid="fingerprint">

@@ -41,9 +41,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
-        Synod waits until a host can safely go down, runs your command, reboots the whole machine, and waits until the
-        host's nodes have caught up. The operation stops at the first failure. To resume after a failure, start the
-        reboot again with the same hosts and command.
+        Synod first waits until a host can safely go down. Synod then runs your command, reboots the whole machine, and
+        waits for the host's nodes to catch up. The operation stops at the first failure. To resume after a failure,
+        start the reboot again with the same hosts and command.
       </p>
       {children}
       {hasOwn && (

@@ -37,7 +37,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
             })),
             ...(kind === 'remove' ? cluster.leaving : []).map((node) => ({
               value: node.nodeId,
-              label: `${node.name} on ${nameOf(node.hostId)}, removed, but its files are still there`,
+              label: `${node.name} on ${nameOf(node.hostId)}, removed, but its files are still on the host`,
             })),
           ]}
         />

@@ -97,5 +97,5 @@ function marked(remedies: readonly Remedy[], cluster: ClusterView): MarkedWay[] 
 function causeOf([first, ...others]: readonly string[]): string | null {
   if (first === undefined) return null;
   const all = [first, ...others].join(' ');
-  return others.length === 0 || all.length <= MOST_CHARACTERS ? all : `${first} And ${others.length} more.`;
+  return others.length === 0 || all.length <= MOST_CHARACTERS ? all : `${first} Other problems: ${others.length}.`;
 }

@@ -53,7 +53,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
             {found.refusals.length === 0 && <InOrder runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
-                label="Recover from the disks alone if the data in memory cannot be saved"
+                label="If the data in the nodes' memory cannot be saved, recover only the data on disk"
                 checked={disksSuffice}
                 onChange={setDisksSuffice}
               />

@@ -60,7 +60,7 @@ function ChartTable({ chart, onClose }: { chart: ChartData | null; onClose: () =
       onClose={onClose}
       size="lg"
       title={shown?.title ?? ''}
-      description="The chart's values at the time you opened this table, newest first."
+      description="The table lists the chart's values, newest first. It does not update while it is open."
     >
       {shown !== null && <Table chart={shown} />}
     </Dialog>

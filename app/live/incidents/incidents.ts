@@ -92,7 +92,7 @@ function tell(news: readonly Incident[]): void {
     // With the same tag, this silently replaces the notification that announced the start.
     const about = { tag: `incident ${incidentId} ${level}`, hash: addressOf(incident) };
     if (endedAtUnixMs === null) notify({ ...about, title, text });
-    else notify({ ...about, title: `Ended: ${title}`, text: `It ${durationOf(incident, endedAtUnixMs)}.` });
+    else notify({ ...about, title: `Ended: ${title}`, text: `The incident ${durationOf(incident, endedAtUnixMs)}.` });
   }
 }
 

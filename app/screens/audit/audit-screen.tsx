@@ -26,7 +26,7 @@ export function AuditScreen() {
         <div>
           <h1 className="text-xl font-semibold">Audit</h1>
           <p className="text-dim">
-            All operations of this console, newest first. The audit log is stored on this computer.
+            The audit log lists all operations run from this console, newest first. The log is stored on this computer.
           </p>
         </div>
         <div className="ml-auto">

@@ -17,9 +17,9 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
   const left = quorum.working - 1 - quorum.size;
   const warning =
     quorum.voters - 1 < quorum.size
-      ? `With ${plural(quorum.voters, 'voter')}, writes stop while a node restarts.`
+      ? `The cluster has only ${plural(quorum.voters, 'voter')}, so writes stop while a node restarts.`
       : left < 0
-        ? `With ${quorum.working} of ${quorum.voters} nodes working, the restart is refused.`
+        ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum, so Synod refuses it.`
         : null;
   return (
     <>
@@ -44,9 +44,9 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
         Each node must catch up before the next one restarts.{' '}
         {warning === null &&
           (left === 0
-            ? 'Meanwhile the cluster keeps running, but tolerates no failure. '
-            : `Meanwhile the cluster keeps running and tolerates ${plural(left, 'failure')}. `)}
-        If a node does not recover, the rest are not restarted.
+            ? 'During each restart, the cluster keeps running but cannot tolerate a node failure. '
+            : `During each restart, the cluster keeps running and tolerates ${plural(left, 'node failure')}. `)}
+        If a node does not recover, the remaining nodes are not restarted.
       </p>
     </>
   );

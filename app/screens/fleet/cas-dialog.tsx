@@ -52,7 +52,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
     <ChangeDialog
       onClose={onClose}
       title="Company CAs"
-      description="Your company's intermediate CA signs the certificates that nodes present to clients, so clients need only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
+      description="Your company's intermediate CA signs the certificates that nodes present to clients. Clients then need to trust only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
       verb={way === 'import' ? 'Import' : 'Save the request'}
       closeLabel="Close"
       mayRun={way === 'request' || files.length > 0}
@@ -69,8 +69,8 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
               <h3 className="font-medium">{name}</h3>
               <p className="text-xs text-dim [overflow-wrap:anywhere]">
                 {signed === null
-                  ? 'The signing request is pending. Import the signed certificate under the same name.'
-                  : `${signed.subject}, under ${signed.root}, until ${formatDate(signed.untilUnixMs)}`}
+                  ? 'The signing request is pending. When you receive the signed certificate, import it under this name.'
+                  : `${signed.subject}, root CA ${signed.root}, valid until ${formatDate(signed.untilUnixMs)}`}
               </p>
             </div>
             <Button size="sm" onClick={() => setRemoved(name)}>
@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="For example, O=Example, CN=Orders CA. Ask your company's CA to issue a subordinate CA certificate for this request. The key stays on this console."
+            hint="For example, O=Example, CN=Orders CA. Ask your company's CA to issue a subordinate CA certificate for this request. The private key stays on this console."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

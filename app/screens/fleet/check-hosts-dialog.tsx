@@ -49,7 +49,7 @@ export function CheckHostsDialog(props: {
       onClose={props.onClose}
       size="xl"
       title="Check hosts"
-      description="Reads settings, takes measurements, and tests the connections between the hosts. Nothing is installed."
+      description="Synod checks each host's settings, disks and clock, and tests the connections between the hosts. Nothing is installed."
       buttons={[
         asked && { label: 'Select hosts', isAside: true, disabled: isFetching, onClick: () => setAsked(null) },
         { label: 'Close', onClick: props.onClose },

@@ -9,7 +9,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { useTryIt } from './use-try-it.ts';
 
 const TRIAL =
-  'Starts SSH hosts on loopback addresses, installs a node on each, and creates a cluster, with the same steps as on your own machines. Needs neither root nor containers. To remove the trial, use the Fleet menu.';
+  'Synod starts SSH hosts on loopback addresses and creates a trial cluster on them, as it would on your own machines. You need neither root nor containers. To remove the trial, use the Fleet menu.';
 
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {

@@ -32,7 +32,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       }}
       renderResult={(imported) => (
         <div className="grid gap-2" data-testid="imported">
-          <p>This console now has the key of {imported.name}. Fingerprint of its CA:</p>
+          <p>This console now has the CA key of {imported.name}. The CA fingerprint is:</p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{imported.authority}</p>
         </div>
       )}

@@ -57,15 +57,16 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
     >
       <p>
-        The nodes on this host transfer leadership and keep running. The host may then go down without triggering an
-        incident or alert. A cluster outage is still reported.
+        The nodes on this host keep running, but any leader among them transfers its leadership. You can then shut down
+        the host without triggering an incident or alert. A cluster outage is still reported.
       </p>
       <p className="text-dim">
-        Maintenance is refused if a cluster would lose its quorum, or if another of its hosts is already in maintenance.
+        Synod refuses maintenance if a cluster needs this host for its quorum. Only one host per cluster can be in
+        maintenance at a time.
       </p>
       <TextField
         label="Duration"
-        hint="such as 30m or 2h; maintenance then ends automatically"
+        hint="For example, 30m or 2h. Maintenance ends automatically after this time."
         className="max-w-md"
         {...field}
       />

@@ -46,7 +46,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
         <ChangeDialog
           onClose={() => setOpen(false)}
           title="Export a bundle"
-          description={`${formatDuration(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
+          description={`Saves ${formatDuration(period.toUnixMs - period.fromUnixMs)} of diagnostic data for ${name}, starting at ${formatDateTime(period.fromUnixMs)}. You can open the file on any computer with Synod.`}
           verb="Save the bundle"
           order={{ ...period, keyNames, replaceAddresses }}
           run={async (order) => {
@@ -59,15 +59,18 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           progress={<Busy>Collecting from the hosts…</Busy>}
           renderResult={(missing) => (
             <>
-              <output>The bundle was created. {missing.length === 0 ? 'Nothing is missing.' : 'It is missing:'}</output>
+              <output>
+                The bundle was created.{' '}
+                {missing.length === 0 ? 'Nothing is missing.' : 'The following data is missing:'}
+              </output>
               <Missing texts={missing} />
             </>
           )}
         >
           <p className="text-dim">
-            The bundle contains metrics, flight records (each node's own event history), logs, actions, notes, the plan,
-            configurations and a report on each data directory. Private keys, tokens, passwords and stored values are
-            excluded.
+            The bundle contains metrics, flight records (each node's own event history), logs, actions, notes, the
+            installation plan, configurations and a report on each data directory. Private keys, tokens, passwords and
+            stored values are excluded.
           </p>
           <CheckField
             label="Include key names"

@@ -65,7 +65,9 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
                 <p className="text-dim">
                   <b className="font-medium text-text">{cause.title}:</b> {cause.text}
                   {cause.explains === false &&
-                    (cause.isConsequence ? ' (caused by the fault)' : ' (in the period, but not the cause)')}
+                    (cause.isConsequence
+                      ? ' (caused by the injected fault)'
+                      : ' (occurred in this period, but was not the cause)')}
                 </p>
                 <EvidenceLinks evidence={cause.evidence} />
                 {advised.has(cause) && <NextStep finding={cause} clusterId={clusterId} />}

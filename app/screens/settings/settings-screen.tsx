@@ -83,7 +83,7 @@ function ThisConsole() {
       </Setting>
       <Setting
         name="State directory"
-        hint="Contains the fleet, trusted host keys, history and the clusters' CA keys. Back it up."
+        hint="Back up this directory. It contains the list of hosts and clusters, trusted host keys, history and CA keys."
       >
         {said(last?.stateFolder)}
       </Setting>
@@ -141,12 +141,12 @@ const fields = [
   [
     'lastsSeconds',
     'Shortest incident, s',
-    'An incident opens once a problem has lasted this long, and closes once the problem has been gone for the same time.',
+    'An incident opens when a problem has lasted this many seconds. It closes after the same time without the problem.',
   ],
   [
     'slowFactor',
     'Slow commits, multiple of usual latency',
-    'Synod compares the p99 commit latency with the usual latency, which is the median p99 over ten minutes.',
+    'Commits count as slow when their p99 latency reaches this multiple of its ten-minute median.',
   ],
   ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;

@@ -26,7 +26,7 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 export const adoptCommands = [
   command('cluster adopt', {
     about:
-      "start managing an existing cluster, or load another console's changes; this command reads the cluster description stored on the hosts",
+      "start managing an existing cluster, or load the changes that another console made to it; the cluster's configuration is read from its hosts",
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',

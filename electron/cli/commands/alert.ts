@@ -104,7 +104,7 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
       '--host <host>':
-        'silence only alerts about this host and its node, including the resulting loss of fault tolerance; cluster outages are still reported',
+        'silence only alerts about this host, its node, and reduced fault tolerance while that node is down; cluster outages are still reported',
       ...whyOption,
     },
     notes: `

@@ -36,7 +36,8 @@ import { knownByOption } from './data.ts';
 
 export const generationOption = {
   '--generation <number>': {
-    about: 'use the data from before a restore or recovery; generation numbers are listed by "synod cluster set-aside"',
+    about:
+      'use old data that a restore or recovery replaced; specify its generation number from "synod cluster set-aside"',
     parse: wholeNumber(1, 1_000_000),
   },
 };
@@ -98,7 +99,7 @@ export const backupCommands = [
     },
   }),
   command('backup configure <cluster>', {
-    about: 'set the retention, encryption and destination of scheduled backups, without a restart',
+    about: 'set the retention, encryption and destination of scheduled backups; the nodes do not need a restart',
     options: configureOptions,
     notes: 'To set the backup interval: synod cluster configure CLUSTER --backup-every 6h',
     async run(given, client) {
@@ -113,14 +114,14 @@ export const backupCommands = [
     },
   }),
   command('backup test <cluster>', {
-    about: 'run a scheduled backup now and send it to the backup destination',
+    about: 'test the backup settings by taking a backup now and sending it to the backup destination',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       await finish(given, client, client.backups.test({ clusterId }));
     },
   }),
   command('backup save <backup>', {
-    about: 'download an unmodified copy of a scheduled backup to this computer',
+    about: 'download a scheduled backup to this computer, exactly as it is stored',
     options: { ...toOption, ...s3Options },
     engine: 'reading',
     async run(given, client) {
@@ -141,8 +142,8 @@ export const backupCommands = [
     notes: `
 A rehearsal is a test restore on this computer: it fetches, decrypts and replays the latest backup
 and archived log, and compares checksums. A rehearsal does not change any host or keep any data.
-The exit code is 1 if the data cannot be restored or is far behind the cluster, or if files are
-damaged or missing.`,
+The exit code is 1 if the restore fails, if the restored data is much older than the live data,
+or if backup files are damaged or missing.`,
     engine: 'reading',
     prepare({ file, cluster }) {
       if (file !== undefined && cluster !== undefined && !isDestination(file))

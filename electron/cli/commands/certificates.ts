@@ -21,7 +21,7 @@ import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../t
 import { previewedOptions } from './data.ts';
 
 const rotateOptions = {
-  '--clients': 'also replace client certificates that are still valid for more than 30 days',
+  '--clients': 'renew client certificates even if they are still valid for more than 30 days',
   '--authority': 'also replace the CA; certificates issued by the old CA are rejected afterwards',
   '--hold': 'with --authority, pause while both CAs are trusted, so that clients can switch to new certificates',
   '--finish': {
@@ -91,7 +91,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
     about: 'revoke a client certificate and close its connections',
     options: {
       '--user <name>': {
-        about: 'revoke the certificate issued to this user, or the shared client certificate if the name is "operator"',
+        about: 'revoke the certificate issued to this user; specify "operator" to revoke the shared client certificate',
         conflicts: ['file'],
       },
       '--serial <hex>': {

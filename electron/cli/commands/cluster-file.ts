@@ -34,7 +34,7 @@ export const fileOption = { '--file <file>': 'cluster file that describes the de
 export const applyOptions = {
   ...fileOption,
   '--confirm <nodes>': commaList(
-    'allow the cluster file (--file) to delete these nodes (--yes alone does not allow deletions)',
+    'with --file, confirm the deletion of these nodes (--yes alone does not allow deletions)',
   ),
   '--plan <hash>': 'apply exactly the plan with this hash; refuse if anything has changed since the plan was created',
   ...yesOption,

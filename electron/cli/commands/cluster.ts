@@ -44,7 +44,7 @@ export const clusterCommands = [
   }),
   command('cluster unwatch <cluster>', {
     about:
-      'stop reporting the currently blocked network paths to client ports; each path is monitored again as soon as it works',
+      'ignore the client port checks that are failing now, for example because you closed a port on purpose; once a check passes, new failures are reported again',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
@@ -54,7 +54,8 @@ export const clusterCommands = [
     },
   }),
   command('cluster disarm <cluster>', {
-    about: 'disarm the alarms that were raised by clients; other alarms clear when their cause is resolved',
+    about:
+      'clear the NOSPACE and CORRUPT alarms that clients activated; other alarms clear automatically when their cause is resolved',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));
@@ -73,13 +74,13 @@ export const clusterCommands = [
     },
   }),
   command('cluster abandon <cluster>', {
-    about: 'abandon an unfinished change; if the change is still running, you must stop it first',
+    about: 'abandon an unfinished change; if the change is still running, stop it first with "cluster stop-operation"',
     options: consentOptions('cluster'),
     notes: `
-Abandoning cancels the addition of a node that is still joining. If a node's data was being
+If a new node is still joining the cluster, the node is not added. If a node's data was being
 moved, the node keeps whichever directory has the complete data. Settings revert to the values
-that were last applied. A certificate rotation is abandoned only when it is the only unfinished
-change. Run "cluster apply" afterwards to update the hosts.
+that were last applied. A certificate rotation is not abandoned while other changes are also
+unfinished. After you abandon a change, run "cluster apply" to update the hosts.
 
 You can abandon "cluster destroy" as long as it has not deleted anything. If it has already
 stopped nodes, run "cluster apply" afterwards to start them. You can abandon a restore or

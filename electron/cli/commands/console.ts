@@ -55,7 +55,11 @@ export const consoleCommands = [
       await printLab(given, client);
     },
   }),
-  command('lab status', { about: 'show the lab hosts and any leftover files', engine: 'anew', run: printLab }),
+  command('lab status', {
+    about: 'list the lab hosts, or the files and processes that a stopped lab left behind',
+    engine: 'anew',
+    run: printLab,
+  }),
   command('lab down', {
     about: 'delete the lab hosts with all their nodes and data',
     options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },

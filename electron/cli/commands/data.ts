@@ -21,7 +21,8 @@ export const knownByOption = {
 };
 export const readNowOptions = { ...clusterOption, ...knownByOption };
 export const identityOption = {
-  '--identity <file>': 'age secret key file, for reading compacted history from an encrypted log archive',
+  '--identity <file>':
+    'age secret key file that decrypts the archived log; needed only to read revisions that have been compacted',
 };
 export const readOptions = {
   ...readNowOptions,

@@ -78,7 +78,8 @@ const settingOptions = Object.fromEntries(
 
 const injectOptions = {
   '--partition <name>': {
-    about: 'select the affected links with a predefined partition pattern, based on the target nodes',
+    about:
+      'predefined partition pattern that determines which links are affected; the pattern is applied to the target nodes',
     choices: partitionNames,
   },
   '--isolate <node>': 'apply the fault to all links to and from this node',

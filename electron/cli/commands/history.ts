@@ -16,7 +16,8 @@ const QUIET_MS = 3000;
 
 export const historyCommands = [
   command('audit', {
-    about: 'show the audit log of who changed what, when and why; --json adds every step and command',
+    about:
+      'show the audit log of who changed what, when and why; with --json, each entry also lists the steps and commands that were run',
     options: {
       '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
       '--search <words>':
@@ -30,7 +31,7 @@ export const historyCommands = [
   }),
   group('history', 'show recorded metrics for hosts, disks, nodes and clusters'),
   command('history list', {
-    about: 'list the recorded hosts, disks, nodes and clusters, and their metrics',
+    about: 'list the metrics that are recorded for each host, disk, node and cluster',
     engine: 'reading',
     async run(given, client) {
       const catalogue = await client.history.catalogue();

@@ -25,7 +25,8 @@ import type { ReadingClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
 export const healthCommand = command('host health [hosts...]', {
-  about: 'show storage, network and memory health and the busiest programs; exit with code 1 on a critical finding',
+  about:
+    'show the storage, network and memory health of hosts, and their busiest programs; exit with code 1 if a critical problem is found',
   args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
   options: {
     '--accept-drives':

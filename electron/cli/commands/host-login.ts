@@ -84,7 +84,7 @@ export const loginCommands = [
   command('host add <name>', {
     about: 'add a host and connect to it; defaults come from ~/.ssh/config',
     args: {
-      name: 'name for the host (lower-case letters, digits and hyphens); without --address, the name is also the default alias to look up in ~/.ssh/config',
+      name: 'name for the host (lower-case letters, digits and hyphens); if you omit --address and --alias, this name is looked up in ~/.ssh/config',
     },
     options: addOptions,
     engine: 'anew',
@@ -115,12 +115,13 @@ export const loginCommands = [
     },
   }),
   command('host change <host>', {
-    about: "change a host's name, address or login, and update its clusters",
+    about: "change a host's name, address or login, and update the clusters that use the host",
     options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
     notes: `
-The host must present the same host key with the new SSH settings. Changing a node's address
-restarts nodes, so the command asks for confirmation. To reset a peer, client or listen address,
-set it to "default". After an interruption, "synod cluster apply CLUSTER" completes the change.
+When Synod connects with the new SSH settings, the host key must be the same as before. Changing
+a node's address restarts nodes, so the command asks for confirmation. To reset a peer, client
+or listen address, set it to "default". If the command is interrupted, run
+"synod cluster apply CLUSTER" to complete the change.
 Exit codes: 1 refused, failed or partly done; 2 preview only, or some nodes are not updated yet.`,
     prepare({ flags }) {
       if (flags.every((flag) => flag === '--yes' || flag === '--fingerprint'))

@@ -58,7 +58,7 @@ export const hostCommands = [
   group('host maintenance', 'allow one host of a cluster to go down without triggering incidents or alerts'),
   command('host maintenance enter <host>', {
     about:
-      'put a host into maintenance: transfer leadership away and silence its alerts; refused if a cluster would lose its quorum or has another host in maintenance',
+      'put a host into maintenance: transfer leadership to other hosts and silence alerts about this host; the command fails if a cluster would lose its quorum or already has a host in maintenance',
     options: {
       '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
@@ -94,7 +94,7 @@ export const hostCommands = [
     options: {
       '--run <command>': 'run this command as root on each host before rebooting it',
       '--for <duration>': {
-        about: "time limit for each host's maintenance and for the --run command (default: 1h)",
+        about: 'how long each host may stay in maintenance; also the timeout for the --run command (default: 1h)',
         parse: duration(turnBounds),
       },
       '--wait <duration>': {
@@ -121,7 +121,7 @@ never rebooted.`,
   command('host remove <host>', {
     about: 'remove a host from the fleet; the host must have no nodes',
     options: {
-      '--gone': 'treat the host as permanently lost, and ignore any files left on it by nodes that were removed',
+      '--gone': 'treat the host as permanently lost; Synod will never clean up the files of its former nodes',
       ...consentOptions('host'),
     },
     async run(given, client) {

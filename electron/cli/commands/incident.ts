@@ -74,7 +74,7 @@ export const incidentCommands = [
     run: (given, client) => show(client, given.id, given),
   }),
   command('incident explain', {
-    about: 'explain what happened in a period, where and why',
+    about: 'explain what happened during a period, where it happened and why',
     options: { ...clusterOption, ...periodOptions('15m'), ...formOptions },
     prepare: refuseTwoForms,
     async run(given, client) {

@@ -105,12 +105,15 @@ export const keyChangeCommands = [
   }),
   command('kv undo [prefix]', {
     about:
-      'preview and revert key changes by writing the earlier state back; later writes are kept, and the command is safe to repeat',
-    args: { prefix: "revert only keys with this prefix ('' for all keys); --to requires a prefix or --match" },
+      'preview and revert key changes by writing the previous values back; keys that were changed again later are skipped, and the command is safe to repeat',
+    args: {
+      prefix:
+        "revert only keys with this prefix ('' for all keys); if you use --to, you must specify a prefix or --match",
+    },
     options: {
       ...targetOptions,
       '--seen <revision>':
-        'revision printed by an earlier preview of this undo; writes made after this revision are kept',
+        'to continue from an earlier preview, pass the revision that it printed; changes after that revision are not reverted',
       ...identityOption,
       ...previewedOptions,
     },

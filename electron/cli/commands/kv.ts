@@ -58,7 +58,8 @@ export const keyCommands = [
     },
   }),
   command('kv put <key> [value]', {
-    about: 'create or update a key; to update a key, pass its revision with --seen; an updated key keeps its lease',
+    about:
+      'create or update a key; an update requires --seen with the revision shown by "kv get", and keeps any lease attached to the key',
     args: { value: 'value to write (default: read from stdin as is; at a terminal, the final newline is removed)' },
     options: { ...clusterOption, ...seenOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {

@@ -22,7 +22,8 @@ Exit codes: 1 refused or failed; 2 preview only.`;
 const node = 'name, ID or host of the node';
 const changeOptions = {
   ...yesOption,
-  '--confirm <node>': 'with --yes, proceed only if the data to be deleted belongs to this node',
+  '--confirm <node>':
+    'name of the node that you expect to remove, replace or move; the command fails if the name does not match (does not imply --yes)',
   '--accept-outage': { about: 'included in --yes', isHidden: true },
   ...whyOption,
 };
@@ -57,7 +58,7 @@ export const memberCommands = [
     options: {
       ...newNodeOptions,
       '--standard-data-dir': {
-        about: 'use the standard data directory even if the new node is on the same host',
+        about: 'use the standard data directory instead of reusing the directory of the old node on the same host',
         conflicts: ['dataDir'],
       },
     },

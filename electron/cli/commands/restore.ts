@@ -37,7 +37,10 @@ const restoreOptions = {
   ...intoOptions,
   ...asNewOptions,
   ...momentOptions,
-  '--bump-revision <number>': { about: 'raise the revision by this amount', default: String(USUAL_REVISION_BUMP) },
+  '--bump-revision <number>': {
+    about: 'amount to add to the revision of the restored data',
+    default: String(USUAL_REVISION_BUMP),
+  },
   ...sourceOptions,
 };
 
@@ -52,7 +55,7 @@ export const restoreCommands = [
   command('cluster restore [file]', {
     about: 'restore a backup or a point in time into an existing or new cluster',
     args: {
-      file: 'a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; for a point-in-time restore, the backup destination',
+      file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; with --at or --revision, you can specify a backup destination here',
     },
     options: restoreOptions,
     notes: `
@@ -62,8 +65,8 @@ interrupted, run it again.
 
 --at and --revision perform a point-in-time restore by replaying the archived log on this
 computer. "backup list" shows the periods that can be restored. The log is read from the
-cluster's backup destination, unless you specify an S3 URL, HOST:/DIRECTORY or a local
-directory instead of a file.
+cluster's backup destination. To read the log from somewhere else, pass an S3 URL,
+HOST:/DIRECTORY or a local directory as the file argument.
 
 With --into, the command asks for confirmation, and the cluster keeps its hosts, ports,
 certificates and settings. The replaced data stays on the hosts, so that "cluster undo-restore"
@@ -121,7 +124,7 @@ the backup file again.`,
     },
   }),
   command('cluster undo-restore <cluster>', {
-    about: 'roll back to the data from before an in-place restore or a recovery',
+    about: 'roll a cluster back to the data that it had before a restore or recovery',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
       'Like a restore, this command raises the revision and keeps the replaced data on the hosts.\nExit code 2 means that only a preview was shown.',
@@ -155,16 +158,18 @@ the backup file again.`,
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
       '--without <nodes>': commaList(
-        "exclude these nodes from the recovered cluster; the recovery still uses their data, unless the replicas' logs have diverged",
+        'exclude these nodes from the recovered cluster; data is still recovered from their disks, unless the nodes of the cluster have conflicting logs',
       ),
       '--accept-loss':
-        'continue even if all current data would be lost, or if data that exists only in the memory of a running node cannot be saved',
+        'continue even if none of the current data can be recovered, or if Synod fails to save data that a running node holds only in memory',
       ...inPlaceOptions,
     },
     notes: `
-The command reads every remaining disk and shows which data may be lost. The nodes on reachable
-hosts then resume service with the same endpoints and certificates, and their old data is set
-aside. From then on, the recovered cluster rejects any node that was left out of the recovery.
+The command reads the disks of the remaining nodes and shows which data may be lost. The nodes
+on reachable hosts then resume service with the same endpoints and certificates. The data from
+before the recovery stays on the hosts (see "cluster set-aside"). The recovered cluster rejects
+any node that was left out of the recovery.
+
 The recovery stops if a lost host responds before the recovered nodes have served clients. If
 the command is interrupted, run it again or run "cluster abandon". Exit code 2 means that only a
 preview was shown.`,

@@ -27,7 +27,7 @@ import { findIncident, timeZone } from './incident.ts';
 
 const variantsOption = {
   '--with <changes>': repeated(
-    `variant to simulate, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: variants with more nodes, other timeouts and other leaders)`,
+    `setting changes to simulate, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: try more nodes, other timeouts and other leaders)`,
   ),
 };
 

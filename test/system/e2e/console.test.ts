@@ -257,7 +257,7 @@ describe.skipIf(!runs)('the console', () => {
     await console.page.getByRole('button', { name: 'Check this host' }).click();
     await console.page.getByRole('list', { name: 'Check' }).waitFor(PATIENCE);
     await tab('Logs').click();
-    await shown(console.page.getByRole('region', { name: 'Logs' }), /lines? since|Nothing has been written yet/);
+    await shown(console.page.getByRole('region', { name: 'Logs' }), /lines? since|There are no log lines yet/);
   }, 60_000);
 
   it('has a shell on a host, and says when it has ended', async () => {

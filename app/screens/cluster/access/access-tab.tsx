@@ -67,7 +67,7 @@ function Authentication({ isEnabled, onWish }: { isEnabled: boolean; onWish: ((w
         <p className="text-dim">
           {isEnabled
             ? 'Each client authenticates as a user, with a password or a certificate, and has the permissions of the roles granted to that user.'
-            : 'Every client with a certificate for this cluster has full access. Users and roles have no effect yet.'}
+            : 'Every client with a certificate for this cluster has full access. Users and roles have no effect until you turn authentication on.'}
         </p>
       </div>
       <Button

@@ -71,7 +71,7 @@ function Connection({ access }: { access: Access }) {
       </dl>
       {tls !== null && (
         <p className="flex items-center gap-2 border-t border-line pt-1 text-xs text-dim">
-          <span className="mr-auto">Any etcd v3 client works. The files are on the computer where Synod runs.</span>
+          <span className="mr-auto">Any etcd v3 client works. These files are on the computer where Synod runs.</span>
           <span className="shrink-0">etcdctl command</span>
           <CopyButton label="Copy an etcdctl command" text={etcdctlCall(access)} />
         </p>
@@ -94,7 +94,7 @@ export function UserCertificateDialog(props: {
     <ChangeDialog
       onClose={onClose}
       title="User certificate"
-      description={`A client of ${cluster.name} can use this certificate to authenticate as the user without a password, until you revoke the certificate.`}
+      description={`With this certificate, a client of ${cluster.name} authenticates as the user below without a password. You can revoke the certificate later.`}
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}

@@ -44,7 +44,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
             with the passphrase.
           </p>
           <p className="text-dim">
-            Before you adopt the cluster on the other console, check that it shows this CA fingerprint:
+            Before you adopt the cluster, check that the other console shows this CA fingerprint:
           </p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
           <FailureNote failure={noting.error} />

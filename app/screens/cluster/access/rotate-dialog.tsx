@@ -35,9 +35,9 @@ function Renew(props: ClusterDialogProps) {
       order={{ authority, hold, clients }}
     >
       <p>
-        Gives the nodes new keys and certificates. The nodes load them without restarting. This needs no quorum and
-        works even if the certificates have expired. Client certificates are replaced only if they expire within 30
-        days. If an earlier replacement was interrupted, Synod resumes it.
+        Gives the nodes new keys and certificates. The nodes load them without restarting. The replacement needs no
+        quorum and works even if the certificates have expired. Client certificates are replaced only if they expire
+        within 30 days. If an earlier replacement was interrupted, Synod resumes it.
       </p>
       <CheckField
         label="Replace the clients' certificates too"
@@ -78,7 +78,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
     >
       <p>
         The nodes trust the old and the new CA, so clients can use either their old or their new certificate files. The
-        new files are under{' '}
+        paths of the new files are listed under{' '}
         <a
           className="text-accent underline"
           href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
@@ -90,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="With this option, clients that still use old certificates are refused. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier."
+        hint="With this option, clients that still use old certificates are refused. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier in the replacement."
         checked={finish}
         onChange={setFinish}
       />
@@ -109,8 +109,8 @@ function ReplaceLost(props: ClusterDialogProps) {
       order={{ authority: true, hold: false }}
     >
       <p>
-        The CA key is not on this computer. If the key exists on another console or in an exported file, import it
-        instead. Otherwise the nodes get a new CA alongside the old CA, and clients keep working with their existing
+        The CA key is not on this computer. If the key exists on another console or in an exported file, import the key
+        instead. If you install a new CA, the nodes still trust the old CA, so clients keep working with their existing
         certificates.
       </p>
       <Sentences
@@ -156,8 +156,8 @@ function Rotation(
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
         <p className="mt-1 text-xs text-faint">
-          If you change to a different root CA, replace the cluster's CA too, because clients must switch to the new
-          root.
+          If you change to a different root CA, you must also replace the cluster's CA, because clients must switch to
+          the new root CA.
         </p>
       </Fold>
       {isEarlier && (

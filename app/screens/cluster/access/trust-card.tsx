@@ -140,7 +140,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
   return (
     <ChangeDialog
       {...{ onClose, title, verb }}
-      description={`This applies to the clients of ${cluster.name}. No node restarts, and no quorum is needed.`}
+      description={`Changes which client certificates ${cluster.name} accepts. The change needs no node restart and no quorum.`}
       look={wish === 'addClientCa' ? 'primary' : 'danger'}
       asksWhy
       order={change && { clusterId, change }}

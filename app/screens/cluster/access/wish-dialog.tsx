@@ -208,7 +208,7 @@ function PreviewedChange(
       look={isDangerous ? 'dangerSolid' : 'primary'}
       testId="key-change"
       asksWhy
-      note={isTurnedOn ? 'This console, its backups and its drills keep working.' : ''}
+      note={isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : ''}
       order={change && { clusterId: props.cluster.clusterId, change }}
       preview={{
         ask: calls.access.preview.call,

@@ -17,6 +17,6 @@ export const backupColumns: Columns<ListedBackup | ScheduledBackup, ReactNode> =
     </span>
   ),
   'up to revision': (one) =>
-    `${formatCount(one.revision)}${'isKnownOnly' in one && one.isKnownOnly ? `, as known to ${one.nodeName}` : ''}`,
+    `${formatCount(one.revision)}${'isKnownOnly' in one && one.isKnownOnly ? `, from the local data of ${one.nodeName}` : ''}`,
   size: (one) => `${formatBytes(one.snapshotBytes)}${'copies' in one && one.isEncrypted ? ', encrypted' : ''}`,
 };

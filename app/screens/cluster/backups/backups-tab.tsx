@@ -43,7 +43,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Restore in place"
               verb="Restore"
               danger
-              said="Replaces the data with the contents of a backup. Clients keep their endpoints and certificates, and you can roll back."
+              said="Replaces the data with the contents of a backup. Clients keep their endpoints and certificates, and you can roll back the restore."
               testId="backup-restore"
               onClick={() => openClusterDialog('restoreInPlace', clusterId)}
             />
@@ -89,8 +89,8 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
           Take a backup…
         </Button>
         <p className="text-dim">
-          {backups?.length === 0 && 'No backups are known yet. '}A backup is one file with all acknowledged writes. The
-          cluster keeps running during a backup.
+          {backups?.length === 0 && 'This console has no record of a manual backup. '}A backup is one file with all
+          acknowledged writes. The cluster keeps running during a backup.
         </p>
       </div>
       <FailureNote failure={error} />

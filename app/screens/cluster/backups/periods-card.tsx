@@ -33,7 +33,7 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
       <Problems cluster={cluster} />
       {couldSendLog(cluster) && (
         <div className="mt-2 flex items-center gap-2">
-          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} This enables point-in-time restore.</p>
+          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} Point-in-time restore requires the archived log.</p>
           <Button needsEngine onClick={() => openClusterDialog('recordChanges', cluster.clusterId)}>
             Record changes…
           </Button>
@@ -42,8 +42,7 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
       {isLogSent && loss.kind === 'everything' && isSuccess && periods.length === 0 && unknown.length === 0 && (
         <p className="mt-2 text-dim">
-          No period can be restored yet. Point-in-time restore becomes possible once the first backup reaches the backup
-          destination.
+          Point-in-time restore is not possible until the first backup reaches the backup destination.
         </p>
       )}
     </Card>

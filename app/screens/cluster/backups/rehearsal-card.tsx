@@ -43,8 +43,8 @@ function Last({ succeeded, failed, isOutdated }: LastRehearsals) {
       )}
       {isOutdated && (
         <p className="text-warn">
-          No rehearsal has succeeded since the destination or the encryption keys changed, or since the cluster was
-          restored or recovered.
+          Rehearse again. Since the last successful rehearsal, the backup destination or encryption keys have changed,
+          or the cluster has been restored or recovered.
         </p>
       )}
       {succeeded === null && <p className="text-dim">No rehearsal has succeeded on this console yet.</p>}

@@ -194,7 +194,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
           isForUploads
           typed={typed}
           onChange={setTyped}
-          {...(before?.kind === 's3' && { secretHint: 'Leave empty to keep the current key.' })}
+          {...(before?.kind === 's3' && { secretHint: 'Leave empty to keep the current secret key.' })}
         />
       )}
     </ChangeDialog>

@@ -34,7 +34,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
       {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
       {found?.generations.length === 0 && (
         <p className="py-2 text-dim">
-          No set-aside data was found. After an in-place restore, the data that it replaced is listed here.
+          No set-aside data was found. When you restore in place, the previous data is kept and listed here.
         </p>
       )}
       <ul>
@@ -52,7 +52,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
           <WorkRow
             title="Save as a backup"
             verb="Save"
-            said="Saves the data from before a restore or recovery to a file on this computer. The cluster keeps running."
+            said="Saves set-aside data to a backup file on this computer. The cluster keeps running."
             testId="set-aside-save"
             onClick={() => setOpen('save')}
           />
@@ -62,7 +62,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             title="Delete all set-aside data"
             verb="Delete"
             danger
-            said="Frees the disk space, except on nodes that were excluded from the cluster during a recovery. You cannot roll back afterwards."
+            said="Frees disk space, but you can no longer roll back. Nodes that were excluded during a recovery keep their data."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />
@@ -98,7 +98,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
     <ChangeDialog
       onClose={props.onClose}
       title={`Delete the data that was set aside in ${name}`}
-      description="The current data is kept, and the cluster keeps running. You cannot roll back afterwards."
+      description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data."
       verb="Delete"
       look="dangerSolid"
       confirm={{ name, that: 'its set-aside data will be deleted' }}

@@ -98,12 +98,12 @@ function useTraffic(question: TrafficQuestion) {
 
 function PeriodLine({ period }: { period: Period | undefined }) {
   if (period === undefined)
-    return <p className="mr-auto">Showing the last minute. Drag over a chart to see the clients in that period.</p>;
+    return <p className="mr-auto">Showing the last minute. Drag over a chart to select another period.</p>;
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: the lists for this period count
-      only the top three entries of each five-second interval.{' '}
+      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low, because the
+      nodes record only the top three entries of each list every five seconds.{' '}
       <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
         Show the last minute
       </Button>
@@ -123,7 +123,7 @@ function Lists({ report, clusterId }: { report: TrafficReport | null; clusterId:
       <ListCard table={tables.clients} empty={empty} className={wide} clusterId={clusterId} />
       <ListCard
         table={tables.holdings}
-        empty={report?.holdings ? 'Nothing.' : 'Unknown.'}
+        empty={report?.holdings ? 'Clients hold no resources.' : 'Unknown.'}
         className={wide}
         clusterId={clusterId}
       />

@@ -42,7 +42,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
       size="lg"
       onClose={props.onClose}
       title={isNew ? `New key in ${clusterName}` : `Write the key ${key}`}
-      description={seen && `${clusterName} · as written at revision ${formatCount(seen.modRevision)}`}
+      description={seen && `${clusterName} · last written at revision ${formatCount(seen.modRevision)}`}
       verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
       look={isOther ? 'dangerSolid' : 'primary'}
       mayRun={problemOf(value) === null && keyProblem(key) === null && key !== '' && !look.isPending}

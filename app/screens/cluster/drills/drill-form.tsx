@@ -108,7 +108,7 @@ function DrillDialog({
           accept: [
             commandsOf(preview).length > 0 && {
               label: 'Allow these commands',
-              hint: 'The commands run with the permissions of your login. Synod cannot check what they do.',
+              hint: 'The commands run with the permissions of your user account. Synod cannot check what they do.',
             },
             preview.stopsWrites !== null && { label: 'Accept that writes stop' },
           ],

@@ -72,7 +72,7 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
   return (
     <Card
       title="Results over time"
-      aside="each bar shows the verdict of the whole run; click it to open the report"
+      aside="colour shows the run's overall verdict; click a bar to open its report"
       testId="drill-trends"
     >
       <Table

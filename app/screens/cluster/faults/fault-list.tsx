@@ -25,7 +25,7 @@ export function FaultList({ cluster }: { cluster: ClusterView }) {
     </ul>
   );
   return (
-    <Card title="Faults" aside="faults expire automatically, even without this console">
+    <Card title="Faults" aside="faults expire automatically, even if this console is closed">
       {faults.length === 0 && <p className="text-dim">No faults.</p>}
       {list(faults.filter((fault) => !earlier.includes(fault)))}
       {earlier.length > 0 && (

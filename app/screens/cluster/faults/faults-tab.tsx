@@ -132,7 +132,11 @@ function Availability({ cluster, preview, drawn }: { cluster: ClusterView; previ
       aside={drawn && waiting ? 'computing…' : 'for the current state of the cluster'}
       testId="draft-consequence"
     >
-      {!drawn && <p className="text-dim">Select links to see the effect on the quorum, the leader and writes.</p>}
+      {!drawn && (
+        <p className="text-dim">
+          Select links to see how a fault on them would affect the quorum, the leader and writes.
+        </p>
+      )}
       {drawn && preview.failure !== null && <FailureNote failure={preview.failure} />}
       {drawn && preview.failure === null && consequence !== null && (
         <div className={cn(waiting && 'opacity-50')}>

@@ -23,7 +23,7 @@ export function LogToolbar(props: {
           size="sm"
           disabled={slot === null}
           onClick={() => slot !== null && onGo(slot)}
-          title={of === null ? (slot === null ? undefined : etcdNames.chosen) : `lowest value, on ${of}`}
+          title={of === null ? (slot === null ? undefined : etcdNames.chosen) : `lowest slot number, reported by ${of}`}
         >
           {name} <span className="font-normal text-faint">{text}</span>
         </Button>

@@ -31,8 +31,8 @@ export const markWords: Record<MarkKind, string> = {
   stopEntry: 'stop entry: new configuration',
   hole: 'hole',
   unwritten: 'chosen, not yet on disk',
-  faulty: 'faulty: lost or changed by the disk',
-  trimmed: 'removed from the log, in a snapshot',
+  faulty: 'faulty: lost or corrupted on disk',
+  trimmed: 'compacted into a snapshot',
   unknown: 'unknown',
   none: 'nothing',
 };

@@ -60,10 +60,9 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
       </div>
       {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
         <div className="mt-2 flex flex-wrap items-center gap-3 text-sm text-dim">
-          If a network path to a client port is blocked on purpose, you can stop monitoring it. Monitoring resumes once
-          connections succeed again.
+          If you blocked these connections on purpose, Synod can ignore each failing connection until it works again.
           <Button needsEngine disabled={unwatch.isPending} onClick={() => unwatch.mutate({ clusterId })}>
-            Stop monitoring the broken paths
+            Ignore the failing connections
           </Button>
         </div>
       )}

@@ -58,7 +58,7 @@ const rows: readonly { kind: MembersKind; title: string; verb: string; said: str
     kind: 'move',
     title: 'Move a node to another disk',
     verb: 'Move',
-    said: 'Stops the node, then copies and verifies its data.',
+    said: 'Stops the node, copies its data to the new disk, and verifies the copy.',
   },
   {
     kind: 'remove',

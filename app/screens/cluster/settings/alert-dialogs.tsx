@@ -27,7 +27,7 @@ export function AlertChangeDialog(
   return (
     <ChangeDialog
       {...dialog}
-      description="This takes effect without a restart."
+      description="The nodes apply this change without restarting."
       asksWhy
       order={change && { kind: 'alertSettings' as const, clusterId: cluster.clusterId, changes: [change] }}
       preview={stepsPreview}
@@ -49,8 +49,8 @@ export function SilenceDialog(props: ClusterDialogProps) {
       change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
     >
       <p>
-        When the silence ends, alerts are sent for any remaining problems. If you silence only one host, outage alerts
-        are still sent.
+        When the silence ends, alerts are sent for any remaining problems. If you silence only one host, alerts about a
+        cluster outage are still sent.
       </p>
       <SelectField
         label="Alerts about"
@@ -84,7 +84,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
     >
       <TextField
         label="Report a problem after"
-        hint="A node that is down is reported only after six times this delay, so that a restart does not cause an alert."
+        hint="For a node that is down, the delay is six times as long, so that a restart does not cause an alert."
         problem={typeof afterMs === 'number' ? null : afterMs.message}
         value={after}
         onChange={(event) => setAfter(event.target.value)}

@@ -52,8 +52,8 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
     >
       {!hasReceivers && (
         <p className="text-dim">
-          You are not notified of problems while no console is running. The nodes can send alerts to Alertmanager, a
-          chat tool or an email address.
+          Without a receiver, you are notified of problems only while a console is running. Add a receiver to have the
+          nodes send alerts to Alertmanager, a chat tool or an email address.
         </p>
       )}
       <ul>

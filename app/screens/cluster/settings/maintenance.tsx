@@ -26,7 +26,11 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
   return (
     <Card
       title="Settings"
-      aside={cluster.quorum.voters > cluster.quorum.size ? 'the cluster keeps running' : 'a restart stops writes'}
+      aside={
+        cluster.quorum.voters > cluster.quorum.size
+          ? 'the cluster keeps running during changes'
+          : 'writes stop while a node restarts'
+      }
     >
       {notApplied.length > 0 && <NotApplied clusterId={clusterId} what={notApplied.join(', ')} />}
       <ul>
@@ -42,7 +46,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
         <WorkRow
           title="Plan"
           verb="Review"
-          said="Checks the hosts, and shows what must change on them to reach the desired state."
+          said="Compares the hosts with the cluster's saved configuration, and shows the changes to apply."
           testId="apply-open"
           onClick={() => openClusterDialog('apply', clusterId)}
         />

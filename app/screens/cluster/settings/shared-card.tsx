@@ -55,7 +55,7 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
           <LockLine shared={shared} />
           {shared.behind === null && !hasMajorityAnswered(shared) ? (
             <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-              Too few hosts responded to determine whether this console knows about the latest change to the cluster.
+              Too few hosts responded, so this console cannot check whether its record of the cluster is up to date.
             </Line>
           ) : shared.behind === null ? (
             <Line icon={<CircleCheck aria-hidden className="mt-0.5 size-4 text-ok" />}>
@@ -93,7 +93,7 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock === null && !hasMajorityAnswered(shared))
     return (
       <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        Too few hosts responded to determine whether another console is changing the cluster.
+        Too few hosts responded, so it is unknown whether another console is changing the cluster.
       </Line>
     );
   if (lock === null || lock.state === 'expired')

@@ -85,7 +85,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           <Prose text={cause ?? health.detail} />
         </p>
         {cause !== null && hasNoMargin(cluster.quorum) && (
-          <p className="shrink-0 text-base font-semibold text-warn">No further failure is tolerated.</p>
+          <p className="shrink-0 text-base font-semibold text-warn">One more node failure will stop writes.</p>
         )}
         {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
         {(level !== 'ok' || (health.points?.length ?? 0) > 1) && <StatusDetails cluster={cluster} />}
@@ -116,7 +116,7 @@ function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterVi
   return (
     <p className="truncate text-dim" title={unfinished.join(' ')}>
       <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>
-        A change is unfinished.
+        A cluster change is unfinished.
       </a>{' '}
       {unfinished.join(' ')}
     </p>

@@ -54,7 +54,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <VerifiedView verified={verified} />
           <CheckField
             label="Raise the revision and compact the history"
-            hint="Makes clients reload their data if they have seen revisions newer than the backup. Without this option, these clients miss changes to the keys that they watch."
+            hint="Clients may have seen revisions newer than the backup. This option makes those clients reload their data. Without it, they miss changes to the keys that they watch."
             checked={raises}
             onChange={setRaises}
           />
@@ -76,8 +76,9 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <>
             <PlanView plan={plan} />
             <p className="text-dim">
-              The content of {kind === 'moment' ? moment.replayed?.name : source.picked?.from} is also sent to each
-              host. The plan is computed again when the restore starts.
+              In addition to the steps in the plan, Synod sends the data from{' '}
+              {kind === 'moment' ? moment.replayed?.name : source.picked?.from} to each host. Synod recomputes the plan
+              when the restore starts.
             </p>
           </>
         ),

@@ -54,7 +54,7 @@ export function FromInventory(choosing: Choosing) {
             label="Inventory"
             className="flex-1"
             placeholder="~/ansible/hosts.ini"
-            hint="An INI or YAML file, or a directory of such files. Adjacent group_vars and host_vars are also read."
+            hint="An INI or YAML file, or a directory of such files. Synod also reads the group_vars and host_vars next to the inventory."
             {...field('path')}
           />
           <Button needsEngine type="submit" className="mt-5" disabled={reading.isPending}>
@@ -62,7 +62,7 @@ export function FromInventory(choosing: Choosing) {
           </Button>
         </div>
         <Fold
-          title={`User, key, jump hosts, working directory and labels${others.length > 0 ? ' (to be corrected)' : ''}`}
+          title={`User, key, jump hosts, working directory and labels${others.length > 0 ? ' (invalid values)' : ''}`}
         >
           <div className="grid grid-cols-2 gap-3">
             <TextField label="User" placeholder="as in the inventory" {...field('user')} />
@@ -114,7 +114,7 @@ function Relabel({ offered }: { offered: readonly InventoryHost[] }) {
   return (
     <>
       <p className="flex items-center justify-between gap-3 text-dim">
-        The inventory has different labels for {plural(changes.length, 'host')} in the fleet.
+        The labels of {plural(changes.length, 'host')} differ between the inventory and the fleet.
         <Button needsEngine size="sm" disabled={relabel.isPending} onClick={() => relabel.mutate()}>
           Use inventory labels
         </Button>

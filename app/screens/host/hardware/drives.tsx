@@ -80,9 +80,10 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
         >
           <p>
-            From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
-            remain listed as findings. The nodes on this host also reset their baselines. Resetting the baselines
-            resolves alerts about reduced speeds and about missing drives, storage paths and network links.
+            Synod detects hardware changes by comparing the current values with a baseline. Accepting overwrites that
+            baseline with the current values, both in this console and on the host's nodes. Alerts about reduced speeds
+            and about missing drives, storage paths and network links are then resolved. Existing defects remain listed
+            under Findings.
           </p>
         </ChangeDialog>
       )}

@@ -19,7 +19,7 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
   const { host, details, onAccepted } = props;
   if (isUnsampled(host) && !details?.hardware)
     return <p className="text-dim">Hardware health is shown after you install a node on {host.name}.</p>;
-  if (details === null) return <p className="text-dim">Loading the hardware of {host.name}…</p>;
+  if (details === null) return <p className="text-dim">Loading the hardware data of {host.name}…</p>;
   const { hardware, hardwareAtUnixMs: at } = details;
   return (
     <>

@@ -23,7 +23,7 @@ export function SectionCard(props: {
     <Card title={title} aside={aside ?? age}>
       {section === null && (
         <p className="text-dim">
-          <Unknown /> This data has not been read yet, or is too old.
+          <Unknown /> Synod has no recent readings from the host.
         </p>
       )}
       {section !== null && section.found.length > 0 && children}

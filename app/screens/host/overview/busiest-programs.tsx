@@ -26,7 +26,7 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
             return (
               <div key={resource} className="min-w-0">
                 <h3 className="text-2xs text-faint">{title}</h3>
-                {programs.length === 0 && <p className="text-dim">{data ? 'None seen.' : 'Measuring…'}</p>}
+                {programs.length === 0 && <p className="text-dim">{data ? 'No busy programs.' : 'Measuring…'}</p>}
                 {programs.map((one) => (
                   <p key={`${one.name} ${one.unit}`} className="flex gap-2">
                     <b className="w-20 shrink-0 font-medium whitespace-nowrap">{amountInWords(one)}</b>

@@ -20,7 +20,7 @@ export function DiskTable({ host, details }: { host: HostView; details: HostHeal
   const disks = sample?.disks ?? [];
   return (
     <Card title="Disks" testId="disks" aside={<AgeIfOld seen={seen} />}>
-      {disks.length === 0 && <p className="text-dim">The disks of this host are unknown.</p>}
+      {disks.length === 0 && <p className="text-dim">Synod has no data about this host's disks.</p>}
       {disks.length > 0 && (
         <div className="overflow-x-auto">
           <Table className="whitespace-nowrap" rows={disks} columns={diskColumns(seen, details)} />

@@ -25,7 +25,7 @@ export function CheckCard({ host }: { host: HostView }) {
           <Button needsEngine disabled={isAsked} onClick={again}>
             {isAsked ? 'Checking…' : items === null ? 'Check this host' : 'Check again'}
           </Button>
-          <p className="text-xs text-faint">Reads settings and takes measurements. Nothing is installed.</p>
+          <p className="text-xs text-faint">Checks the host's settings, disks and clock. Nothing is installed.</p>
         </div>
         <FailureNote failure={error} />
         {items !== null && <CheckList hostId={hostId} items={items} onFixed={again} />}

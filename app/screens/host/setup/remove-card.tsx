@@ -15,7 +15,7 @@ export function RemoveCard({ host }: { host: HostView }) {
   return (
     <Card title="Remove from the fleet">
       <div className="grid gap-3">
-        <p className="text-dim">Makes this console forget the host. This also works if the host is lost.</p>
+        <p className="text-dim">Removes the host from this console, even if the host is permanently unreachable.</p>
         <Button
           needsEngine
           look="danger"
@@ -99,7 +99,7 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
       <p>
         {isOnly
           ? `${name}, the only node of ${cluster.name}, is on this host. Add another node to the cluster first, or destroy the cluster.`
-          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. You can replace or remove a node even if its host never responds again.`}
+          : `${name}, a node of ${cluster.name}, is on this host. Replace or remove the node first. You can replace or remove a node even if its host never responds again.`}
       </p>
       <div className="flex gap-2">
         <Button needsEngine data-testid="host-replace-node" onClick={() => onAsk('replace')}>
@@ -116,12 +116,12 @@ function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' |
 }
 
 function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: string; isReached: boolean }): string {
-  const still = `${cluster.name} has removed ${name}, and ${host} still has that node's files and data.`;
+  const still = `${name} was removed from ${cluster.name}, but ${host} still has that node's files and data.`;
   if (isReached && cluster.lifecycle === 'destroying')
-    return `${still} To clean up ${host}, open ${cluster.name} and destroy the cluster again.`;
+    return `${still} To delete the files, open ${cluster.name} and run “Destroy” again.`;
   return isReached
     ? `${still} The host is reachable, so delete the node's files before you remove the host.`
-    : `${still} If ${host} is lost, you can remove it anyway. If the host comes back, delete the files manually.`;
+    : `${still} If ${host} is permanently lost, you can remove it without deleting the files. If the host comes back, delete the files manually.`;
 }
 
 interface Carried {

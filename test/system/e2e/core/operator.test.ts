@@ -328,10 +328,13 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await there.dialog.getByRole('checkbox').check();
     await there.dialog.getByLabel('Cluster', { exact: true }).fill('orders');
     await there.at('adopt-look').click();
-    await there.shown(there.at('adoption'), /new to this console[\s\S]*known here[\s\S]*will be added to the fleet/);
+    await there.shown(
+      there.at('adoption'),
+      /new to this console[\s\S]*(?<!yet )known to this console[\s\S]*will be added to the fleet/,
+    );
     expect(await there.axeFinds()).toEqual([]);
     await there.at('adopt-run').click();
-    await there.shown(there.at('adopted'), /has record \d+ of orders/);
+    await there.shown(there.at('adopted'), /has adopted orders \(version \d+/);
     await there.closeDialog();
 
     await here.tab('Settings');
@@ -349,7 +352,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await there.at('adopt-look').click();
     await there.shown(there.at('adoption'), /changed by another console since/);
     await there.at('adopt-run').click();
-    await there.shown(there.at('adopted'), /now has record/);
+    await there.shown(there.at('adopted'), /has adopted/);
     await there.closeDialog();
     // It knows the key of one host of three only: that nobody has done more since is not known.
     await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*Record \d+: "Restart orders"/);

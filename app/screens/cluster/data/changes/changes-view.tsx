@@ -160,7 +160,8 @@ function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
     : `No ${isFiltered(filter) ? 'matching ' : ''}changes were found in the history.`;
   return [
     pages.every(({ changes }) => changes.length === 0) && none,
-    pages.some(({ hasUnrecorded }) => hasUnrecorded) && 'Changes without a recorded time and author are not shown.',
+    pages.some(({ hasUnrecorded }) => hasUnrecorded) &&
+      'Some changes are not shown because their time and author were not recorded.',
   ]
     .filter(Boolean)
     .join(' ');

@@ -83,7 +83,7 @@ export function UndoDialog(props: {
           mayRun: plan.total > 0,
           confirm: form !== null &&
             question?.prefix === '' &&
-            plan.total > 0 && { name: cluster.clusterName, that: 'keys under any prefix will be reverted' },
+            plan.total > 0 && { name: cluster.clusterName, that: 'the undo is not limited to a key prefix' },
         }),
         render: (preview) => <Preview {...{ preview, clusterId }} />,
       }}

@@ -77,7 +77,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
               <CheckField
-                label={`Overwrite ${plural(plan.tallies.different, 'key')} with a different value`}
+                label={`Overwrite ${plural(plan.tallies.different, 'key')} whose value differs from the file`}
                 hint="The import stops if it reaches a key that a client has changed since this preview. Overwritten keys keep their leases."
                 checked={overwrite}
                 onChange={setOverwrite}
@@ -86,7 +86,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             {plan.leased > 0 && (
               <CheckField
                 label={`Also import ${plural(plan.leased, 'key')} that had a lease`}
-                hint="New keys get no lease and never expire. An imported lock would be held forever."
+                hint="These keys are created without a lease, so they never expire. An imported lock would be held forever."
                 checked={withLeased}
                 onChange={setWithLeased}
               />

@@ -38,7 +38,7 @@ export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: ()
             {preview.plan.total > 0 ? (
               <InOrder runs={preview.runs} />
             ) : (
-              <p className="text-dim">No lease of this client was found.</p>
+              <p className="text-dim">No leases were found for this client.</p>
             )}
             <DeletedKeys {...preview} />
             <Sentences tone="warning" items={preview.warnings} />

@@ -62,7 +62,8 @@ export function RestoreDialog({
     >
       <p>
         <b className="font-mono [overflow-wrap:anywhere]">{key}</b> will be set to its value at revision{' '}
-        {formatCount(version.revision)}. This is a new write: watchers see it, and the history is kept.
+        {formatCount(version.revision)}. The value is written as a new revision, so watchers are notified and the
+        history is kept.
       </p>
       <Difference
         asked={{ clusterId, key, asKnownBy: null, from: target.readAt, to: version.readAt }}
