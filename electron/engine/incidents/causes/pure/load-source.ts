@@ -18,6 +18,8 @@ import { total } from './statistics.ts';
 const BASELINE_MS = 60_000;
 /** The list that ends this close to a load may already contain it. */
 const WINDOW_MS = 5000;
+/** An increase below this share of all traffic is normal variation. */
+const MIN_RISE_RATIO = 0.1;
 const MAX_ADVISED_RATE = 100;
 
 type Row = Traffic['clients'][number];
@@ -44,7 +46,8 @@ export function sourceOfRise(nodes: readonly NodeFacts[], period: Period, by: (r
   const before = trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS));
   const now = trafficIn(nodes, period);
   const usual = new Map(before.clients.map((row) => [clientKey(row), (by(row) * now.spanMs) / before.spanMs]));
-  return mainSource(now.clients, (row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0)));
+  const rise = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
+  return total(now.clients, rise) < MIN_RISE_RATIO * total(now.clients, by) ? null : mainSource(now.clients, rise);
 }
 
 export function sourceOfClient(client: Client, { clients }: Traffic): Source {

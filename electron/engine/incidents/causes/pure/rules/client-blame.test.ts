@@ -98,6 +98,26 @@ test.each([
   expect(advised()).toEqual([expected]);
 });
 
+test.each([
+  ['keeps reopening its watches', 400, ['limitClient leaky at 10.0.0.7 4']],
+  ['keeps its watches open', 0, []],
+])('a small writer is not blamed for the events of a client that %s', (_, ok, expected) => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
+  const watcher = sent('leaky', 'Watch/Watch', { calls: { ok }, sentBytes: 800e6 });
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 120e3 }), watcher], holds({ watches: 60 }));
+  expect(advised()).toEqual(expected);
+  expect(sentence()).toContain('with Watch/Watch');
+});
+
+test('a steady writer is not blamed when many clients start to watch', () => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
+  const watchers = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
+  record(10, [sent('shop', 'KV/Put', { receivedBytes: 120e3 })]);
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 123e3 }), ...watchers]);
+  expect(named()).toEqual(['clientsLoad']);
+  expect(advised()).toEqual([]);
+});
+
 test('leases that fill the quota are named with their holder, not with the last writer', () => {
   suffer(slots, { isMemoryShort: 1, leases: 32_000, storeBytes: 17e6 });
   record(20, [sent('tidy', 'KV/Put', { receivedBytes: 1e6 })], holds({ leases: 32_000, excessive: ['leases'] }));

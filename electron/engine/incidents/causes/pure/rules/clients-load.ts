@@ -12,7 +12,7 @@ import { atWorst, eventsOf, type IndexedFacts, isCurrent, type NodeFacts, type S
 import { during, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
-import { adviceToLimit, sourceOfClient, sourceOfRise } from '../load-source.ts';
+import { adviceToLimit, type Source, sourceOfClient, sourceOfRise } from '../load-source.ts';
 import { callsIn } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
 
@@ -30,6 +30,10 @@ const SLOW_CALL_MS = 20;
 const FLOOD = { concurrent: 100, perSecond: 500 };
 /** A client with fewer watches gets many events only because of what others write. */
 const MANY_WATCHES = 1000;
+/** An event is larger than its write, because it has revisions and may have the previous value. */
+const EVENT_TO_WRITE_RATIO = 4;
+/** Opening a watch and closing its stream count as one call each. */
+const CALLS_PER_WATCH = 2;
 
 /** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
 function requests(sample: Sample): number {
@@ -109,6 +113,7 @@ function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
 }
 
 const SEND_LESS = 'make it send fewer and smaller requests';
+const RESUME_WATCHES = 'make it keep its watches open, and resume them from the last revision that it received';
 
 interface Shape {
   readonly isByCount: boolean;
@@ -144,7 +149,9 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
           advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, fix),
         }),
     evidence: [
-      ...(example && !isByCount ? [inChart(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)] : []),
+      ...(example && !isByCount && !isMostlyEvents(traffic)
+        ? [inChart(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)]
+        : []),
       inChart(
         period,
         nodeSeries(facts.nodes, isCurrent(facts) ? 'callsPerSecond' : 'writesPerSecond'),
@@ -159,26 +166,41 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   };
 }
 
-/** Bytes of events are the fault of the writer, unless a client multiplies them with its watches. */
+const isWatch = ({ method }: Traffic['methods'][number]) => method === 'Watch/Watch';
+
+function isMostlyEvents({ methods }: Traffic): boolean {
+  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, bytesOf) / 2;
+}
+
+/** Events are attributed to the writer, unless a client multiplies them with its watches or replays the history. */
 function blame(
   { nodes }: IndexedFacts,
   period: Period,
   { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
 ): Pick<Found, 'remark' | 'advice'> {
-  const eventBytes = traffic.methods.find(({ method }) => method === 'Watch/Watch')?.sentBytes ?? 0;
-  const isOfEvents = eventBytes > total(traffic.methods, bytesOf) / 2;
-  const main = sourceOfRise(nodes, period, isByCount ? rankings.calls : rankings.bytes);
+  const ranking = isByCount ? rankings.calls : rankings.bytes;
+  const naming = (source: Source | null, step: string, by = ranking) => ({
+    remark: mostly(source?.name ?? null, traffic, by),
+    advice: adviceToLimit(source, period, step),
+  });
+  const main = sourceOfRise(nodes, period, ranking);
+  if (!isMostlyEvents(traffic)) return naming(main, fix);
   const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
   const amount = total(held ?? [], ({ watches }) => watches);
-  if (main && isOfEvents && amount >= MANY_WATCHES) {
+  if (main && amount >= MANY_WATCHES) {
     const excess = { client: main.name, resource: 'watches', amount } as const;
     return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForHolder(excess) };
   }
+  if (isByCount) return naming(main, SEND_LESS);
   const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
-  const by = isByCount ? rankings.calls : isOfEvents ? received : rankings.bytes;
-  const source = sourceOfRise(nodes, period, by);
-  return {
-    remark: mostly(source?.name ?? null, traffic, by),
-    advice: adviceToLimit(source, period, isOfEvents ? SEND_LESS : fix),
-  };
+  const maxLiveBytes = total(traffic.clients, received) * Math.max(1, amount) * EVENT_TO_WRITE_RATIO;
+  if (main && total(main.rows, ({ sentBytes }) => sentBytes) > maxLiveBytes) {
+    // A watch that stays open also receives this much after a range delete, through no fault of its own.
+    const reopensWatches =
+      Math.min(total(main.rows, rankings.calls), total(traffic.methods.filter(isWatch), rankings.calls)) >
+      Math.max(1, amount) * CALLS_PER_WATCH;
+    return reopensWatches ? naming(main, RESUME_WATCHES) : naming(null, SEND_LESS);
+  }
+  const writer = sourceOfRise(nodes, period, received);
+  return naming(writer, SEND_LESS, writer ? received : ranking);
 }
