@@ -2,7 +2,7 @@
  * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
-import type { RepeatedCrashes } from '../contract/calls/sample.ts';
+import type { RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
 import type { PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { BackupTrouble } from '../contract/services/backups.ts';
@@ -71,6 +71,10 @@ export interface NodeEvidence {
   readonly slowSyncMs?: number | undefined;
   /** Its host has no CPU time to spare. */
   readonly isHostBusy?: boolean | undefined;
+  /** The resource that its process is waiting for. */
+  readonly shortage?: Shortage | undefined;
+  /** The longest recent pause of its event loop. */
+  readonly pauseMs?: number | undefined;
   /** It reports again after its process stood still. */
   readonly hasStoodStill?: boolean;
   /** An injected fault pauses it, ends it or blocks its disk. */

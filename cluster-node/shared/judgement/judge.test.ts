@@ -14,7 +14,9 @@ const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refuse
 type Node =
   | Absence
   | (Partial<NodeReport> &
-      Partial<Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy'>>);
+      Partial<
+        Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs'>
+      >);
 
 /** The first node leads, and each hears those that report. */
 function verdictOn(given: readonly Node[], also: Partial<Evidence> = {}) {
@@ -137,6 +139,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     { consolePaths: [{ memberSlot: 2, state: 'dropped' }] },
   ],
   alarm: [third(under('snapshotFailed')), 'warn Fine, but node-3 raises an alarm.'],
+  nodeStarved: [third({ slowSyncMs: 80, shortage: 'cpu', pauseMs: 90 }), 'warn Fine, but node-3 keeps stalling.'],
   diskSlow: [third({ slowSyncMs: 80 }), 'warn Fine, but node-3 has a slow disk.'],
   nodeUnwatched: [
     [{ hears: [2, 3] }, 'unreachable', 'frozen'],
@@ -226,6 +229,13 @@ it('finds nothing just short of each limit', () => {
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
   expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
   expect(say([{}], { slowCommits: { worstMs: 499, usualMs: 4 } })).toBe('ok Fine.');
+});
+
+it.each([
+  [499, 'ok Fine.'],
+  [500, 'warn Fine, but node-3 keeps stalling.'],
+])('judges a starved node with fast syncs and commits of %i ms', (worstMs, expected) => {
+  expect(say(third({ shortage: 'cpu', pauseMs: 400 }), { slowCommits: { worstMs, usualMs: 4 } })).toBe(expected);
 });
 
 it('blames the line of a node that reaches no port, but no line for one closed port or path', () => {

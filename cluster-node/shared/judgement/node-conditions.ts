@@ -1,6 +1,12 @@
 /** The rows of the table of conditions that are about one node. */
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
-import { DISK_HANGS_AFTER_MS, FULL_QUOTA_RATIO } from '../contract/common/conditions.ts';
+import {
+  DISK_HANGS_AFTER_MS,
+  FULL_QUOTA_RATIO,
+  LONG_PAUSE_MS,
+  NOTICED_COMMIT_MS,
+  PAUSES_PER_SYNC,
+} from '../contract/common/conditions.ts';
 import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
 import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
@@ -236,12 +242,28 @@ export const nodeConditions = {
     says: ['raises an alarm', 'raised an alarm'],
     diagnosis: ['alarm', 'warn'],
   },
+  nodeStarved: {
+    rule: ofNode((node, { slowCommits }) => {
+      const { shortage, pauseMs = 0 } = node;
+      const delaysCommits = pauseMs >= LONG_PAUSE_MS && (slowCommits?.worstMs ?? 0) >= NOTICED_COMMIT_MS;
+      if (!shortage || !(delaysCommits || pausesExplainSyncs(node))) return null;
+      const pause = formatDuration(Number(pauseMs.toPrecision(2)));
+      return quoted(`It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`);
+    }),
+    health: 'warn',
+    says: ['keeps stalling', 'kept stalling'],
+    advice: ({ nodes, hosts }) => `Raise any CPU or memory limit on ${nodes}, or limit the other programs on ${hosts}.`,
+    remedies: ['showHost'],
+    diagnosis: ['alarm', 'warn'],
+    explains: ['stalled', 'timedOut'],
+  },
   diskSlow: {
     rule: ofNode(
-      ({ slowSyncMs, isDiskHanging }) =>
-        slowSyncMs !== undefined &&
-        !isDiskHanging &&
-        quoted(`The median sync takes ${formatDuration(Number(slowSyncMs.toPrecision(2)))}.`),
+      (node) =>
+        node.slowSyncMs !== undefined &&
+        !node.isDiskHanging &&
+        !pausesExplainSyncs(node) &&
+        quoted(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
     says: ['has a slow disk', 'had a slow disk'],
@@ -352,4 +374,9 @@ function isCutOff({ report, memberSlot }: NodeEvidence, { quorum, nodes }: Situa
 function sentenceOf(text: string): string {
   // The name of a node keeps its case.
   return `${text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? '' : '.'}`;
+}
+
+/** A node times its own syncs, so they appear slow while its process cannot run. */
+function pausesExplainSyncs({ shortage, slowSyncMs = Infinity, pauseMs = 0 }: NodeEvidence): boolean {
+  return shortage !== undefined && slowSyncMs <= pauseMs * PAUSES_PER_SYNC;
 }

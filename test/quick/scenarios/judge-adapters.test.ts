@@ -146,6 +146,17 @@ const examples: Record<ConditionName, Example> = {
   linePoor: { nodes: [probing({ 2: 'ok' }), probing({ 1: 'ok' }), probing({ 1: 'dropped', 2: 'dropped' })] },
   portBlocked: { nodes: [probing({ 3: 'dropped' })] },
   alarm: under('snapshotFailed'),
+  nodeStarved: {
+    nodes: third({
+      slowSyncMs: 96,
+      sample: {
+        eventLoopLagMs: 700,
+        fsyncLatency: { p50Ms: 96, p99Ms: 96, count: 1 },
+        host: { smart, findings: [], isBusy: true },
+      },
+    }),
+    gaps: { nodes: 'Nodes do not report their pauses to each other.' },
+  },
   diskSlow: {
     nodes: third({
       slowSyncMs: 3000,
@@ -236,6 +247,7 @@ function recorded(sample: NodeSample) {
     hasQuorum: Number(sample.quorumConnected),
     fsyncP50Ms: sample.fsyncLatency.p50Ms,
     longestSyncMs: sample.writePendingMs,
+    longestPauseMs: sample.eventLoopLagMs,
     cpuWaitMs: sample.host?.isBusy ? 900 : 0,
     ...servingFigures(report, memberSlot),
     peers: sample.peers.map((peer) => ({

@@ -47,6 +47,8 @@ export const DISK_HANGS_AFTER_MS = 5000;
 
 /** A disk is slow if its median sync takes this long. A hard disk takes about 10 ms. */
 export const SLOW_SYNC_MS = 50;
+/** In a starved process, a sync waits for a CPU a few times at most. */
+export const PAUSES_PER_SYNC = 4;
 
 /** A node logs a warning for a single sync, or a pause of its event loop, of this length. */
 export const LONG_SYNC_MS = 250;

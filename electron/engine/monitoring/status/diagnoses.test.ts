@@ -87,6 +87,18 @@ it('names a slow disk with its figure', () => {
   expect(diagnosed({}, { observations })[0]?.nextStep).toContain('host-2 and host-3 have in common');
 });
 
+it.each([
+  ['cpu', 96, 'is short of CPU and pauses for up to 690 ms', 'CPUQuota'],
+  ['memory', 96, 'is short of memory', 'MemoryHigh'],
+  ['cpu', 4000, 'has a slow disk', 'faster disk'],
+  [undefined, 96, 'has a slow disk', 'faster disk'],
+] as const)('with a shortage of %s and syncs of %i ms, a node that pauses %s', (shortage, slowSyncMs, cause, step) => {
+  const found = diagnosed({ change: { 2: { slowSyncMs, service: { shortage }, sample: { eventLoopLagMs: 687 } } } });
+  expect(found).toHaveLength(1);
+  expect(found[0]?.cause).toContain(cause);
+  expect(found[0]?.nextStep).toContain(step);
+});
+
 it('puts expired certificates first, and those that expire soon last', () => {
   const ending = (expireAtUnixMs: number) => ({
     change: { 1: { sample: { certificates: { digest: '', expireAtUnixMs } } }, 3: { ageMs: 9000 } },

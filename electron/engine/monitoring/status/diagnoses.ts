@@ -108,6 +108,7 @@ function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
     condition in refusalConditions ||
     condition === 'nodeCrashing' ||
     condition === 'nodeCutOff' ||
+    condition === 'nodeStarved' ||
     condition === 'diskSlow'
       ? reasonIn(finding)
       : reasonOf(member, status);
@@ -123,7 +124,7 @@ function injectedReason({ condition, node }: Finding, member: MemberStatus, stat
   const holdsFault = holdingFaults(status.faults).some(({ nodes }) =>
     nodes.some(({ nodeId }) => nodeId === member.nodeId),
   );
-  return condition === 'diskSlow' && holdsFault ? by('slowed') : null;
+  return (condition === 'diskSlow' || condition === 'nodeStarved') && holdsFault ? by('slowed') : null;
 }
 
 function reasonIn(finding: Finding): Reason {
@@ -136,7 +137,7 @@ function reasonIn(finding: Finding): Reason {
 
 function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Advice | null {
   if (condition === 'nodeMissing') return adviceWhileMissing(status, member);
-  if (condition === 'nodeFrozen') return adviceWhileStarved(status, member);
+  if (condition === 'nodeFrozen' || condition === 'nodeStarved') return adviceWhileStarved(status, member);
   if (condition === 'diskSlow') {
     const slow = status.members.filter(({ nodeId }) =>
       verdictOf(status).findings.some((one) => one.condition === condition && one.node?.nodeId === nodeId),

@@ -25,6 +25,8 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     isDiskHanging,
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
+    shortage: member.service?.shortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
+    pauseMs: sample?.eventLoopLagMs ?? undefined,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };
 }

@@ -47,6 +47,8 @@ const RECENT_MS = 2500;
 const WARM_UP_MS = 2000;
 /** An incident is seen a little after its cause, and the page rounds a period to seconds. */
 const INCIDENT_DOUBT_MS = 2000;
+/** A starved node writes its flight record late, so the end of the record is not the end of the problem. */
+const STARVED_LAG_MS = 30_000;
 const STANDS_OUT_RATIO = 4;
 
 export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedFacts {
@@ -61,9 +63,10 @@ export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedF
   });
   const samples = nodes.flatMap((node) => during(node.samples, facts));
   const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;
-  const latestUnixMs = lowest(nodes, ({ samples: own, readAtUnixMs }) => {
+  const latestUnixMs = lowest(nodes, ({ samples: own, readAtUnixMs, present, standstill }) => {
     const lastUnixMs = own.at(-1)?.toUnixMs ?? 0;
-    return readAtUnixMs - lastUnixMs < RECENT_MS ? lastUnixMs : readAtUnixMs;
+    const maxLagMs = present?.shortage && standstill === null ? STARVED_LAG_MS : RECENT_MS;
+    return readAtUnixMs - lastUnixMs < maxLagMs ? lastUnixMs : readAtUnixMs;
   });
   const times = timeTeller({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
   return { ...facts, ...times, nodes, samples, nowUnixMs, focus: focusOf(facts) };

@@ -49,6 +49,8 @@ export function recordedEvidence(
         absence === null && pendingMs >= DISK_HANGS_AFTER_MS && !hearsay?.isDiskFull && !stops(alarms, 'votes'),
       slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
       isHostBusy: sample !== null && waitsForCpu(sample),
+      shortage: sample && waitsForCpu(sample) ? 'cpu' : undefined,
+      pauseMs: sample?.longestPauseMs ?? undefined,
     };
   });
   // The leader knows who was a member then. Those that have left since have no record here.

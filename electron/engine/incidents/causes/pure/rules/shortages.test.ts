@@ -27,6 +27,15 @@ test.for([
   expect(named()).toEqual([cause]);
 });
 
+test.for(['cpu', undefined] as const)('starvation at the end of a late record, with a shortage of %s', (shortage) => {
+  suffer([2], { lateMs: 900, cpuWaitMs: 800, commitP99Ms: 900 });
+  node(2).samples = node(2).samples.slice(0, 31);
+  node(2).readAtUnixMs = at(45);
+  node(2).present = { ...present, shortage };
+  expect(named()).toEqual(['cpuStarved 2']);
+  expect(explain(facts).causes[0]?.text.includes('until now')).toBe(shortage !== undefined);
+});
+
 test('another program is named for a full quota only if it lowered the quota, and only once', () => {
   const neighbour = { resource: 'memory', kind: 'process', name: 'postgres', amount: 2 ** 30 } as const;
   for (const { events, samples } of facts.nodes) {

@@ -4,6 +4,7 @@ import { isCoarse } from '../../../../../../cluster-node/shared/contract/calls/r
 import {
   DISK_HANGS_AFTER_MS,
   LONG_SYNC_MS,
+  PAUSES_PER_SYNC,
   SLOW_SYNC_MS,
 } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
@@ -32,8 +33,6 @@ const STALL_MS = 500;
 const LASTING_MS = 1500;
 /** One sync takes a few requests to the device. */
 const REQUESTS_PER_SYNC = 4;
-/** In a starved process, a sync waits for a CPU a few times at most. */
-const PAUSES_PER_SYNC = 4;
 const SATURATED_RATIO = 0.9;
 /** If one sync takes this share of an episode, the disk hung. */
 const STALLED_RATIO = 0.6;
