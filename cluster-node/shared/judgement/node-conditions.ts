@@ -243,10 +243,15 @@ export const nodeConditions = {
     diagnosis: ['alarm', 'warn'],
   },
   nodeStarved: {
-    rule: ofNode((node, { slowCommits }) => {
+    rule: ofNode((node, { slowCommits, clients }) => {
       const { shortage, pauseMs = 0 } = node;
-      const delaysCommits = pauseMs >= LONG_PAUSE_MS && (slowCommits?.worstMs ?? 0) >= NOTICED_COMMIT_MS;
-      if (!shortage || !(delaysCommits || pausesExplainSyncs(node))) return null;
+      const isNoticed =
+        (slowCommits?.worstMs ?? 0) >= NOTICED_COMMIT_MS ||
+        clients.findings.some(
+          ({ kind, memberSlots }) => kind === 'unanswered' && memberSlots.includes(node.memberSlot),
+        );
+      const delaysClients = isNoticed && pauseMs >= LONG_PAUSE_MS;
+      if (!shortage || !(delaysClients || pausesExplainSyncs(node))) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
       return quoted(`It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`);
     }),
@@ -255,7 +260,7 @@ export const nodeConditions = {
     advice: ({ nodes, hosts }) => `Raise any CPU or memory limit on ${nodes}, or limit the other programs on ${hosts}.`,
     remedies: ['showHost'],
     diagnosis: ['alarm', 'warn'],
-    explains: ['stalled', 'timedOut'],
+    explains: ['stalled', 'timedOut', 'unanswered'],
   },
   diskSlow: {
     rule: ofNode(
@@ -279,7 +284,7 @@ export const nodeConditions = {
     ),
     health: 'warn',
     says: ['does not respond to this console', 'did not respond to this console'],
-    advice: ({ hosts }) => `Check SSH and the load of ${hosts}.`,
+    advice: ({ hosts }) => `Check SSH, the load, and any CPU or memory limits on ${hosts}.`,
     remedies: ['showHost'],
     diagnosis: ['notReporting', 'bad'],
     ifPlanned: 'expected',

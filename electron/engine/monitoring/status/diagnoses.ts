@@ -150,6 +150,8 @@ function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: C
       (member.service?.state === 'restarting' ? seeLog({ cluster: status.cluster.name, node: member.name }) : null)
     );
   if (conditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
+  if (member.fresh && conditions[condition].diagnosis?.[0] === 'notReporting')
+    return adviceWhileStarved(status, member);
   return member.fresh ? null : adviceWhileUnreported(status, member);
 }
 

@@ -58,6 +58,18 @@ it.each([
   expect(wayOut?.nextStep).toMatch(nextStep);
 });
 
+it.each<[string, Change]>([
+  ['pauses', { sample: { eventLoopLagMs: 790 } }],
+  ['is frozen', { ...frozen, isHeard: true }],
+  ['reports late', { ...lost, isHeard: true }],
+  ['has an unknown service state', { sample: false, isHeard: true, service: { state: 'unknown' } }],
+])('unanswered reads at a starved node that %s lead to its CPU limit', (_, state) => {
+  const { wayOut } = viewOf([{}, { ...state, service: { ...state.service, shortage: 'cpu' } }, {}], {
+    consoleProbes: [{ memberSlot: 2, state: 'unanswered' }],
+  });
+  expect(wayOut?.nextStep).toContain('CPUQuota');
+});
+
 it('does not restart starved nodes to regain the quorum', () => {
   const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
   const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);

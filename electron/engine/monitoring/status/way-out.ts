@@ -64,7 +64,9 @@ function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
   return advised ? adviceFor(advised.condition, [], status) : null;
 }
 
-/** If requests go unanswered only at nodes that are cut off, those nodes need the repair and the clients do not. */
+const UNRESPONSIVE: ReadonlySet<Diagnosis['kind']> = new Set(['cutOff', 'frozen', 'notReporting']);
+
+/** If requests go unanswered only at unresponsive nodes, those nodes need the repair and the clients do not. */
 function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Diagnosis | undefined {
   const ofClients = diagnoses.find(({ kind }) => kind === 'clientsFail');
   const { findings } = verdictOf(status).situation.clients;
@@ -74,7 +76,7 @@ function diagnosisForClients(status: ClusterStatus, diagnoses: readonly Diagnosi
   );
   return (
     diagnoses.find(
-      ({ kind, nodeIds }) => kind === 'cutOff' && affected.every(({ nodeId }) => nodeIds.includes(nodeId)),
+      ({ kind, nodeIds }) => UNRESPONSIVE.has(kind) && affected.every(({ nodeId }) => nodeIds.includes(nodeId)),
     ) ?? ofClients
   );
 }
