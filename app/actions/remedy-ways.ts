@@ -100,7 +100,7 @@ function wayOf(
     showAccess: tab('Client access', 'access'),
     showPlan: dialog('Review the plan…', 'apply'),
     applyPlan: dialog('Review the plan…', 'apply'),
-    testAlerts: tab('Show the receivers', 'alerts'),
+    testAlerts: tab('Show the alert receivers', 'alerts'),
     unwatchPorts: tab('Show the client ports', 'nodes'),
     checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },
   };

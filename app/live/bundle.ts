@@ -57,6 +57,6 @@ export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixM
     rows,
     fromUnixMs,
     toUnixMs,
-    notice: rows.length === 0 ? 'The bundle has no metrics for this period.' : null,
+    notice: rows.length === 0 ? 'This incident file has no metrics for this period.' : null,
   };
 }

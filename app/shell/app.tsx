@@ -183,5 +183,5 @@ const Screen = memo(function Screen({ route }: { route: Route }) {
 /** Shows a screen only after the first snapshot of the fleet has arrived. */
 function OnceKnown({ children }: { children: ReactNode }) {
   const known = useStore(fleet, (value) => value !== null);
-  return known ? children : <p className="p-10 text-center text-dim">Loading from the Synod engine…</p>;
+  return known ? children : <p className="p-10 text-center text-dim">Loading hosts and clusters…</p>;
 }

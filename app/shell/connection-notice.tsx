@@ -22,12 +22,12 @@ export function ConnectionNotice() {
       <p>
         <b className="font-semibold">
           {link.state === 'silent'
-            ? 'The Synod engine does not respond.'
-            : 'The connection to the Synod engine is lost.'}
+            ? "The console's background process does not respond."
+            : 'The console has lost the connection to its background process.'}
         </b>{' '}
         <span className="text-dim">
           {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}
-          The current state of the clusters is unknown.
+          Clusters run independently of the console, but their current state is unknown.
         </span>
       </p>
       <span className="ml-auto text-xs whitespace-nowrap text-dim">{whatComes(link, now)}</span>
@@ -41,7 +41,7 @@ export function ConnectionNotice() {
 }
 
 function whatComes({ state, sinceUnixMs, retryAtUnixMs }: Connection, nowUnixMs: number): string {
-  if (state === 'silent') return `silent for ${formatAge(nowUnixMs - sinceUnixMs)}`;
+  if (state === 'silent') return `no response for ${formatAge(nowUnixMs - sinceUnixMs)}`;
   if (retryAtUnixMs === null) return '';
   return `next attempt in ${Math.ceil(Math.max(0, retryAtUnixMs - nowUnixMs) / 1000)} s`;
 }

@@ -30,7 +30,7 @@ export class ErrorBoundary extends Component<Props, State> {
     return (
       <div role="alert" className="m-6 max-w-2xl rounded-lg border border-bad/50 bg-badwash p-5">
         <h1 className="text-lg font-semibold">This screen could not be displayed</h1>
-        <p className="mt-1">The Synod engine and the clusters are not affected. {error.message}</p>
+        <p className="mt-1">Your clusters and running operations are not affected. {error.message}</p>
         <pre className="my-3 max-h-60 overflow-auto rounded-md bg-bg p-3 font-mono text-2xs">{error.stack}</pre>
         <Button onClick={() => this.setState({ error: null })}>Try again</Button>
       </div>

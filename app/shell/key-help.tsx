@@ -11,8 +11,8 @@ const keys: readonly (readonly [string, string])[] = [
   ['Esc', 'close the open dialog, or go back'],
   ['Alt ← →', 'go back or forward'],
   ['Tab', 'go to the next control'],
-  ['Arrow keys', 'in the link matrix: select a link; Space cuts or reconnects the link'],
-  ['Arrow keys, Page, Home, End', 'in the Paxos log: move by slot, by page, or to the start or end'],
+  ['Arrow keys', 'in the Faults matrix: move between links; Space selects or deselects a link'],
+  ['Arrow keys, Page, Home, End', 'in the Paxos log: move by entry, by page, or to the start or end'],
   ['?', 'show this list'],
   ...clusterTabs.map((tab) => [tabKeys[tab], tabNames[tab].join(' › ')] as const),
 ];

@@ -7,12 +7,12 @@ export function failureOf(error: unknown): Failure {
   const message = error instanceof Error ? error.message : String(error);
   return {
     kind: 'engine',
-    message: message === '' ? 'The Synod engine did not respond.' : message,
+    message: message === '' ? "The console's background process did not respond." : message,
     host: null,
     step: null,
     command: null,
     exitCode: null,
     stderr: null,
-    nextStep: 'Check whether the screen shows the change. If the change did not happen, try again.',
+    nextStep: 'If you requested a change, check whether it was applied before you try again.',
   };
 }

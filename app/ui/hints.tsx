@@ -8,7 +8,7 @@ type Place = ClusterTab | 'fleet' | 'host' | 'hostSetup';
 /** A whole sentence, or its beginning and the place with which it ends. */
 type Hint = readonly [text: string, place?: Place];
 
-const PLAN: Hint = ['The plan is under', 'settings'];
+const PLAN: Hint = ['To review and apply the planned changes, go to', 'settings'];
 const EXPORT: Hint = ['“Export the CA key” is under', 'access'];
 const CERTIFICATES: Hint = ['To replace certificates, go to', 'access'];
 const STORE: Hint = ['“Destination and encryption” is under', 'backups'];
@@ -19,9 +19,9 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   showPlan: PLAN,
   applyPlan: PLAN,
   continueChange: ['To continue, start the same restore or recovery under', 'backups'],
-  showSetAside: ['“Data set aside” is under', 'backups'],
+  showSetAside: ['To see the data kept from before a restore or recovery, go to “Data set aside” under', 'backups'],
   abandonChange: ['To abandon the change, click “Abandon” under', 'settings'],
-  testAlerts: ['The alert receivers are listed under', 'alerts'],
+  testAlerts: ['To see and test where alerts are sent, go to', 'alerts'],
   raiseQuota: ['To raise the quota, go to', 'settings'],
   recordChanges: ['Turn on “Record changes” under', 'settings'],
   showChanges: ['To list key changes, open “Changes” under', 'data'],
@@ -52,7 +52,9 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   useCa: CERTIFICATES,
   useOwnCa: CERTIFICATES,
   replaceRoot: CERTIFICATES,
-  removeLab: ['To remove the lab, choose “Remove the trial cluster” in the Fleet menu.'],
+  removeLab: [
+    'To remove the lab (the trial hosts on this computer), choose “Remove the trial cluster” in the Fleet menu.',
+  ],
   backUpFromNode: [
     'To back up the local data of one node, choose that node as the “Content” of a backup under',
     'backups',

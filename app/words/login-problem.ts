@@ -10,8 +10,8 @@ interface LoginProblem {
 
 const problems: Partial<Record<Failure['kind'], LoginProblem>> = {
   authFailed: { word: 'login refused', sentence: 'The host refused the login.', takesSecret: true },
-  passphraseNeeded: { word: 'passphrase needed', sentence: 'The key file needs a passphrase.', takesSecret: true },
-  keyFileUnreadable: { word: 'key file unusable', sentence: 'The key file cannot be used.', takesSecret: false },
+  passphraseNeeded: { word: 'passphrase needed', sentence: 'The SSH key file needs a passphrase.', takesSecret: true },
+  keyFileUnreadable: { word: 'key file unusable', sentence: 'The SSH key file cannot be used.', takesSecret: false },
   badConfiguration: {
     word: 'SSH configuration invalid',
     sentence: 'The SSH configuration cannot be used.',

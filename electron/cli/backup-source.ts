@@ -19,7 +19,7 @@ export const s3Options = {
   '--s3-ca <file>': 'CA certificate for an S3 endpoint that does not use a public CA',
 };
 export const sourceOptions = {
-  '--identity <file>': 'age secret key file, for decrypting an encrypted backup',
+  '--identity <file>': 'file with the secret key that decrypts the backup, as created by age-keygen',
   ...s3Options,
 };
 

@@ -73,10 +73,12 @@ export const newClusterOptions = {
   '--hosts <hosts>': commaList('hosts that will run the nodes of a new cluster'),
   '--place <home|system>':
     "installation mode: in the SSH user's home directory, or as root in system directories (default: home)",
-  '--data-dir <[host=]dir>': repeated('data directory for all hosts; prefix it with HOST= to set it for one host'),
+  '--data-dir <[host=]dir>': repeated(
+    'directory in which the nodes store their data; use HOST=DIR to set it for only one host',
+  ),
   '--peer-port <port>': portNumber('port for traffic between nodes'),
   '--client-port <port>': portNumber('port for client connections'),
-  '--ca <name>': 'intermediate CA that signs the client-facing certificates; see "synod ca"',
+  '--ca <name>': 'intermediate CA (from "synod ca list") that signs the certificates that nodes present to clients',
   '--client-ca <file>': repeated('also accept client certificates issued by this CA'),
   ...settingOptions,
 };

@@ -24,7 +24,7 @@ export const momentOptions = {
     parse: wholeNumber(1, Number.MAX_SAFE_INTEGER),
   },
   '--cluster <cluster>':
-    'with --at or --revision, the cluster whose backups are read; otherwise, the cluster to restore into',
+    'cluster whose backups are used for --at or --revision; without those options, --cluster means the same as --into',
 };
 type MomentValues = Values<typeof momentOptions>;
 

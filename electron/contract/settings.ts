@@ -111,7 +111,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   listenMetrics: {
     label: 'Metrics port',
-    meaning: 'port for health checks and metrics that requires no client certificate',
+    meaning: 'port that serves health checks and metrics without requiring a client certificate',
     forms: `a port of 1024 or higher, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
     read: (text) => {
       if (text === 'off') return null;
@@ -157,7 +157,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   recordChanges: {
     label: 'Record changes',
-    meaning: 'whether to record the time and author of each key change, and archive the log to the backup destination',
+    meaning:
+      'whether to record the time and author of each key change, and to archive writes with the backups for point-in-time restore',
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
@@ -165,8 +166,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'preferred site for the leader (leadership moves there automatically when it is safe)',
-    forms: "a value of the hosts' site label, or off",
+    meaning: 'site (such as a data center) to which leadership moves automatically when it is safe',
+    forms: 'a value of the host label "site", or off',
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
   },

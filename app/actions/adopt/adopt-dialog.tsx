@@ -32,7 +32,7 @@ export function AdoptDialog(props: {
       onClose={props.onClose}
       size="lg"
       title="Adopt a cluster"
-      description="Adopting lets this console manage an existing cluster, using the signed cluster record on its hosts. Neither searching nor adopting changes anything on a host."
+      description="Adopting lets this console manage an existing Synod cluster. Synod searches the hosts for the cluster record, a signed list of the cluster's nodes and settings. Nothing is changed on the hosts."
       verb="Adopt this record"
       testId="adopt-run"
       order={hostIds.length === 0 ? null : order}
@@ -65,8 +65,8 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The CA key is not on this console. You can monitor, restart, fail over and destroy the cluster. For all other
-          actions, export the CA key on the other console and import it here.
+          The CA key is not on this console, so you cannot change settings or members, or issue certificates. Export the
+          key from a console that has it, and import it here.
         </p>
       )}
     </div>
@@ -132,7 +132,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
         <TextField
           label="CA fingerprint"
           placeholder="SHA256:…"
-          hint="The other console shows this fingerprint when it exports the CA key. If you leave this empty, Synod trusts the fingerprint that the hosts report."
+          hint="To see the fingerprint, export the CA key on a console that already manages the cluster. If you leave this empty, Synod trusts the fingerprint that the hosts report."
           value={fields.authority}
           onChange={(event) => onChange({ ...fields, authority: event.target.value })}
         />
@@ -163,7 +163,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Sentences
           tone="warning"
           items={[
-            'This console does not know the CA yet. Before you adopt the cluster, check that the other console shows the same CA fingerprint.',
+            'The CA of this cluster is new to this console. Before you adopt the cluster, compare the CA fingerprint below with the one on a console that already manages it.',
           ]}
         />
       )}
@@ -186,7 +186,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="CA key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: until you import the key, you can only monitor, restart, fail over and destroy the cluster'}
+            : 'not on this console: until you import the key, you cannot change settings or members, or issue certificates'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

@@ -101,7 +101,8 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
-            No periods can be restored. The log is archived only while the “Record changes” setting is on.
+            No periods can be restored. A point-in-time restore needs archived writes, and Synod archives writes only
+            while the “Record changes” setting is on.
           </li>
         )}
       </ul>

@@ -44,7 +44,7 @@ export function S3Fields(props: {
         <TextField
           label="Session token"
           type="password"
-          hint="Synod does not renew the token."
+          hint="Synod does not renew the token, so access to S3 ends when it expires."
           {...field('sessionToken')}
         />
       </Fold>

@@ -65,7 +65,7 @@ export function VerifiedView({ verified }: { verified: UseQueryResult<BackupCont
       <p className="flex items-center gap-2 font-medium">
         <CircleCheck aria-hidden className="size-4 text-ok" />{' '}
         {'replayed' in manifest
-          ? 'The log was replayed to the requested point in time, and all checksums match.'
+          ? 'The data for the requested point in time is ready to restore. All checksums match.'
           : 'The backup is complete. Its SHA-256 checksum is correct.'}
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">

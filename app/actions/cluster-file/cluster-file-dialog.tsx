@@ -52,7 +52,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       onClose={onClose}
       size="lg"
       title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
-      description="The file describes hosts, addresses, labels and settings, and contains no secrets. The plan shows the changes needed to make the cluster match the file."
+      description="The file describes hosts, addresses, labels and settings, and contains no secrets. “Show the plan” lists the changes that would make the cluster match the file."
       verb="Apply this plan"
       retry={PLAN_THE_REST}
       formButton={{

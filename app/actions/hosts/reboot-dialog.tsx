@@ -41,9 +41,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
-        Synod first waits until a host can safely go down. Synod then runs your command, reboots the whole machine, and
-        waits for the host's nodes to catch up. The operation stops at the first failure. To resume after a failure,
-        start the reboot again with the same hosts and command.
+        Synod first waits until a host can safely go down. Synod then runs any command that you enter below, reboots the
+        host, and waits for the host's nodes to catch up. The operation stops at the first failure. To resume after a
+        failure, start the reboot again with the same hosts and command.
       </p>
       {children}
       {hasOwn && (
@@ -61,7 +61,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         <TextField label="Maintenance time per host" hint="your command must finish within this time" {...turn.field} />
         <TextField
           label="Maximum wait"
-          hint="how long Synod waits for the maintenance lock, for the host to boot, and for its nodes to catch up"
+          hint="limits each wait: until the host can safely go down, until it boots, and until its nodes catch up"
           {...wait.field}
         />
       </div>

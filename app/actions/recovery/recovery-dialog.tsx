@@ -54,6 +54,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
                 label="If the data in the nodes' memory cannot be saved, recover only the data on disk"
+                hint="A running node that has lost its files still holds data in memory, which Synod tries to save first. Without that data, you may lose more writes."
                 checked={disksSuffice}
                 onChange={setDisksSuffice}
               />

@@ -99,7 +99,7 @@ function tell(news: readonly Incident[]): void {
 /** The engine cannot report its own loss, so the window does. */
 function watchEngine(): void {
   const lost = {
-    title: 'The console cannot reach the Synod engine',
+    title: 'The console cannot reach its background process',
     text: 'The clusters keep running, but this console cannot see them.',
     tag: 'engine',
     hash: formatRoute({ screen: 'fleet' }),

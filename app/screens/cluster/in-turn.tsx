@@ -19,7 +19,7 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
     quorum.voters - 1 < quorum.size
       ? `The cluster has only ${plural(quorum.voters, 'voter')}, so writes stop while a node restarts.`
       : left < 0
-        ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum, so Synod refuses it.`
+        ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum. Synod therefore refuses to restart the nodes.`
         : null;
   return (
     <>

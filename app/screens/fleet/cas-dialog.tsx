@@ -112,7 +112,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Passphrase of the key, if it has one"
             type="password"
-            hint="The key is stored unencrypted in the state directory."
+            hint="The key is stored unencrypted on disk, in this console's state directory."
             value={passphrase}
             onChange={(event) => setPassphrase(event.target.value)}
           />
@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="For example, O=Example, CN=Orders CA. Ask your company's CA to issue a subordinate CA certificate for this request. The private key stays on this console."
+            hint="For example, O=Example, CN=Orders CA. Save the signing request, then ask your company's CA to sign it as an intermediate (subordinate) CA. The private key stays on this console."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

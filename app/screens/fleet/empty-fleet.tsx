@@ -9,7 +9,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { useTryIt } from './use-try-it.ts';
 
 const TRIAL =
-  'Synod starts SSH hosts on loopback addresses and creates a trial cluster on them, as it would on your own machines. You need neither root nor containers. To remove the trial, use the Fleet menu.';
+  'Synod starts local SSH servers that stand in for real hosts, and creates a trial cluster on them. You need neither root nor containers. To remove the trial, use the menu at the top of this page.';
 
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
@@ -56,7 +56,7 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
         </p>
         <ul className="grid gap-1 text-xs text-faint">
           <li>You confirm each host key. Synod refuses to connect if a host key changes.</li>
-          <li>Synod opens only the cluster's own ports.</li>
+          <li>Synod listens only on the ports that you configure for the cluster.</li>
         </ul>
         <div className="mt-auto flex flex-wrap gap-2 pt-2">
           <Button needsEngine size="lg" onClick={onAddHost}>

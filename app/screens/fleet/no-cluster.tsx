@@ -25,7 +25,7 @@ export function NoCluster(props: {
           number={1}
           title="Add hosts"
           isDone={isEnough}
-          text={`${free.length} of ${plural(hosts.length, 'host')} can be used. A cluster on three hosts survives the loss of one host.`}
+          text={`${free.length} of ${plural(hosts.length, 'host')} can be used for a new cluster. A cluster on three hosts survives the loss of one host.`}
         >
           <Button needsEngine look={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
             Add a host…

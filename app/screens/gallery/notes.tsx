@@ -38,7 +38,7 @@ const operation: Operation = {
   state: 'unknown',
   startedAtUnixMs: 0,
   endedAtUnixMs: 12_400,
-  outcome: 'The engine stopped during this operation, so its result is unknown.',
+  outcome: 'Synod exited during this operation, so the result is unknown.',
   failure: null,
   steps: [
     step('Connect', 'succeeded'),

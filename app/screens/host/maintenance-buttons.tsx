@@ -58,7 +58,7 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
     >
       <p>
         The nodes on this host keep running, but any leader among them transfers its leadership. You can then shut down
-        the host without triggering an incident or alert. A cluster outage is still reported.
+        the host without triggering an incident or alert. However, Synod still reports an outage of a whole cluster.
       </p>
       <p className="text-dim">
         Synod refuses maintenance if a cluster needs this host for its quorum. Only one host per cluster can be in
@@ -85,7 +85,10 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       preview={stepsPreview}
       run={(order) => calls.maintenance.exit.call(order)}
     >
-      <p>Synod waits up to a minute for the host's nodes to catch up. Another host can then enter maintenance.</p>
+      <p>
+        Synod waits up to a minute for the host's nodes to catch up, and then ends the maintenance. After that, another
+        host can enter maintenance.
+      </p>
       <CheckField
         label="Force maintenance to end"
         hint="Does not wait for the nodes to catch up. A node that has not recovered is then reported as a problem."

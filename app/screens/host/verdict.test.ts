@@ -53,12 +53,12 @@ describe('the summary of a host', () => {
   });
 
   it('never shows old data as healthy', () => {
-    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not respond/);
+    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*background process does not respond/);
     expect(saidOf({ health: null })).toMatch(/^unknown: /);
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };
     expect(saidOf({ host: { name: 'db-1', reachability: reachable, sampledAtUnixMs: null, lastKnown } })).toMatch(
-      /^unknown: .*its monitoring agent sends no data/,
+      /^unknown: .*Synod's monitoring agent on it sends no data/,
     );
     expect(saidOf({ host: { name: 'db-1', reachability: gone, sampledAtUnixMs: null, lastKnown } })).toMatch(
       /^unknown: .*been unreachable for 60 s\. Last response at /,

@@ -24,7 +24,7 @@ export interface Known {
 }
 
 export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): HostVerdict {
-  if (!engineReached) return unknown(`The Synod engine does not respond.${lastHeard(host)}`);
+  if (!engineReached) return unknown(`The console's background process does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
     return {
@@ -34,7 +34,7 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
     };
   if (state !== 'reachable') return unreached(host, nowUnixMs);
   if (health === null || health.level === 'unknown' || host.lastKnown !== null)
-    return unknown(`${host.name} responds, but its monitoring agent sends no data.${lastHeard(host)}`);
+    return unknown(`${host.name} responds, but Synod's monitoring agent on it sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
   if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: untold(health) };
   const more = others.length === 0 ? '' : ` And ${plural(others.length, 'more finding')}.`;

@@ -68,9 +68,9 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           )}
         >
           <p className="text-dim">
-            The bundle contains metrics, flight records (each node's own event history), logs, actions, notes, the
-            installation plan, configurations and a report on each data directory. Private keys, tokens, passwords and
-            stored values are excluded.
+            The bundle contains metrics, flight records (each node's own event history), logs, operators' actions and
+            notes, the cluster's installation plan, configurations and a report on each data directory. Private keys,
+            tokens, passwords and stored values are excluded.
           </p>
           <CheckField
             label="Include key names"

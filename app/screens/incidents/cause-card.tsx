@@ -46,7 +46,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
       <p data-testid="cause-sentence">
         {report && main ? `${capitalized(main.text)}.` : sentence}
         {alike.length > 0 && main?.nodeIds.length === 1 && ` The same applies to ${plural(alike.length, 'more node')}.`}
-        {more > 0 && ` The evidence lists ${plural(more, 'further cause')}.`}
+        {more > 0 && ` See “Evidence” for ${plural(more, 'further cause')}.`}
       </p>
       {mainSteps.map((one) => (
         <NextStep key={one.nextStep} finding={one} clusterId={clusterId} />

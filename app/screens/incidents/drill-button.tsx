@@ -54,7 +54,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
         onClose={() => setAsked(null)}
         size="xl"
         title="Create a drill"
-        description="The drill is a chaos test that imitates the failures found in this period. The simulator runs the drill with different cluster settings; no host is affected."
+        description="The drill is a chaos test that imitates the failures found in this period. This dialog runs the drill on a simulated cluster to compare cluster settings, so no host is affected."
         buttons={[
           text !== null && {
             label: 'Save as a file',
@@ -65,7 +65,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
       >
         <div className="grid gap-3" data-testid="imitation">
           <FailureNote failure={error} />
-          {isFetching && <Busy>Reading the flight records…</Busy>}
+          {isFetching && <Busy>Reading each node's event history…</Busy>}
           {data && (
             <>
               {text === null && (

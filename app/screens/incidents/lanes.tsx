@@ -76,7 +76,7 @@ export function Lanes({ happenings }: { happenings: Happenings }) {
           <Spans spans={spans} axis={axis} />
         </Lane>
       )}
-      <Lane name="Entries" about="Listed entries">
+      <Lane name="Entries" about="One mark for each event in the list">
         <div aria-hidden className="relative h-5">
           {chronicleOf(happenings, axis).map(({ key, atUnixMs, level }) => (
             <span

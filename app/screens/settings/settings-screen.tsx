@@ -78,7 +78,7 @@ function ThisConsole() {
     text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
   return (
     <Card title="This console" testId="about">
-      <Setting name="Version" hint="This console installs the same version of Synod on the hosts.">
+      <Setting name="Version" hint="This is also the version of Synod that this console installs on hosts.">
         {said(last?.engineVersion)}
       </Setting>
       <Setting
@@ -141,12 +141,12 @@ const fields = [
   [
     'lastsSeconds',
     'Shortest incident, s',
-    'An incident opens when a problem has lasted this many seconds. It closes after the same time without the problem.',
+    'An incident opens when a problem has lasted this many seconds. It closes when the problem has been gone for the same number of seconds.',
   ],
   [
     'slowFactor',
     'Slow commits, multiple of usual latency',
-    'Commits count as slow when their p99 latency reaches this multiple of its ten-minute median.',
+    'Commits count as slow when their p99 latency reaches this multiple of its usual value (the median over ten minutes).',
   ],
   ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;

@@ -26,7 +26,7 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 export const adoptCommands = [
   command('cluster adopt', {
     about:
-      "start managing an existing cluster, or load the changes that another console made to it; the cluster's configuration is read from its hosts",
+      "read an existing Synod cluster's configuration from its hosts, to start managing the cluster or to load changes made from another computer",
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',
@@ -51,7 +51,8 @@ export const adoptCommands = [
     },
   }),
   command('cluster export-keys <cluster>', {
-    about: 'write the CA key to an encrypted file, which you can import into another console or keep as a backup',
+    about:
+      "write the private key of the cluster's CA to an encrypted file, which you can import on another computer or keep as a backup",
     options: { ...outOption, ...passphraseOption },
     async run({ out: file, ...given }, client) {
       const { clusterId, name } = await storedCluster(client, given.cluster);
@@ -63,7 +64,7 @@ export const adoptCommands = [
     },
   }),
   command('cluster import-keys <file>', {
-    about: 'import a CA key written by "cluster export-keys", before or after adopting the cluster',
+    about: 'import a CA key written by "cluster export-keys"; you can do this before or after "cluster adopt"',
     options: passphraseOption,
     engine: 'anew',
     async run({ file, ...given }, client) {
@@ -81,7 +82,8 @@ export const adoptCommands = [
     },
   }),
   command('cluster shared <cluster>', {
-    about: 'show which console is changing the cluster, and whether this console is up to date',
+    about:
+      'for a cluster managed from several computers, show who is changing it and whether this computer has its latest configuration',
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
       const shared = await client.clusters.shared({ clusterId });

@@ -34,9 +34,13 @@ const receiverOptions = {
   '--alertmanager <url>': 'send alerts to this Alertmanager (API v2), and resend them while they are firing',
   '--webhook <url>': "post alerts to a chat tool, or to any service that accepts Alertmanager's webhook format",
   '--format <format>': { about: 'payload format of the webhook', choices: webhookFormats, conflicts: ['mail'] },
-  '--heartbeat <url>': 'request this URL once per minute as long as the cluster is serving clients',
-  '--token-stdin': { about: 'read a bearer token for the URL from stdin', conflicts: ['mail', 'tokenFile'] },
-  '--token-file <file>': { about: 'read a bearer token for the URL from this file', conflicts: ['mail'] },
+  '--heartbeat <url>':
+    'request this URL every minute while the cluster is serving clients, so that an external monitor can alert you when the requests stop',
+  '--token-stdin': {
+    about: 'read the bearer token that the receiver requires from stdin',
+    conflicts: ['mail', 'tokenFile'],
+  },
+  '--token-file <file>': { about: 'file with the bearer token that the receiver requires', conflicts: ['mail'] },
   '--header <name>': { about: 'send the token in this HTTP header instead of Authorization', conflicts: ['mail'] },
   '--mail <addresses>': commaList('send alerts to these email addresses'),
   '--smtp <server>': `SMTP server for --mail: ${SMTP_FORMS}`,
@@ -64,7 +68,7 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     },
   }),
   command('alert list [cluster]', {
-    about: 'list receivers, silences, firing alerts and alert rules',
+    about: 'list alert receivers (destinations), silences, firing alerts and alert rules',
     async run(given, client) {
       const cluster = await observedCluster(client, given.cluster);
       const { alerts = { receivers: [], silences: [], firing: null } } = cluster;
@@ -77,7 +81,7 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     },
   }),
   command('alert test <cluster> [receiver]', {
-    about: 'send a test alert from each node; exit with code 1 if any test alert is not accepted',
+    about: 'send a test alert from each node; exit with code 1 if any delivery fails',
     async run({ receiver = null, ...given }, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const tested = await waitingFor('waiting for the receivers', client.alerts.test({ clusterId, receiver }));
@@ -91,7 +95,7 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
     },
   }),
   command('alert remove <cluster> <receiver>', {
-    about: 'remove an alert receiver and delete its secret from the hosts',
+    about: 'remove an alert receiver and delete its credentials from the hosts',
     options: whyOption,
     run: (given, client) => changeAlerts(given, client, { kind: 'remove', name: given.receiver }),
   }),
@@ -104,12 +108,12 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
       '--host <host>':
-        'silence only alerts about this host, its node, and reduced fault tolerance while that node is down; cluster outages are still reported',
+        'silence only alerts about this host and its node, including the warning about reduced fault tolerance while that node is down; cluster outages are still reported',
       ...whyOption,
     },
     notes: `
-When the silence expires, any remaining problems are reported. Heartbeats and notifications
-of resolved alerts are still sent during a silence.`,
+When the silence expires, any remaining problems are reported. During a silence, the nodes
+still request heartbeat URLs, and still notify you when an earlier alert is resolved.`,
     prepare(given) {
       if (given.for === undefined && !given.end) throw new UsageError('specify --for DURATION, or --end');
     },
@@ -119,7 +123,7 @@ of resolved alerts are still sent during a silence.`,
     },
   }),
   command('alert configure <cluster>', {
-    about: 'set the alert delay and the console URL that alerts link to',
+    about: 'set how soon alerts are sent, and where the link in each alert leads',
     options: {
       '--after <duration>': {
         about: 'how long a problem must last before an alert is sent (initially 10s)',

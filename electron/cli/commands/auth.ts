@@ -30,7 +30,8 @@ const scopeOptions = {
 };
 const enableOptions = {
   '--password-stdin': 'if the root user has to be created, read its password from stdin',
-  '--refuse-clients': 'with --yes, continue even if clients seen in the last hour would be rejected',
+  '--refuse-clients':
+    'with --yes, make the change even if it denies access to clients that were active in the last hour',
   ...options,
 };
 
@@ -58,7 +59,8 @@ export const authCommands = [
   }),
   group('auth user', 'add, change and delete users'),
   command('auth user add <user>', {
-    about: 'add a user; a user created without a password can only ever authenticate with a certificate',
+    about:
+      'add a user; a user created without a password must authenticate with a certificate, and cannot get a password later',
     options: {
       '--password-stdin': "read the user's password from stdin",
       '--role <role>': repeated('role to grant to the user'),

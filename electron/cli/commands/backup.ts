@@ -37,7 +37,7 @@ import { knownByOption } from './data.ts';
 export const generationOption = {
   '--generation <number>': {
     about:
-      'use old data that a restore or recovery replaced; specify its generation number from "synod cluster set-aside"',
+      'use a copy of the data that the hosts kept from before a restore or recovery; "synod cluster set-aside" lists these copies and their numbers',
     parse: wholeNumber(1, 1_000_000),
   },
 };
@@ -50,9 +50,9 @@ const listOptions = {
 };
 const configureOptions = {
   '--keep <ages>': `number of hourly, daily and weekly backups to keep, such as 24h,7d,4w (default: ${showKeep()})`,
-  '--encrypt-to <key>': repeated('encrypt backups with this age public key, or "off" to disable encryption'),
+  '--encrypt-to <key>': repeated('encrypt backups with this public key from age-keygen; "off" disables encryption'),
   '--to <destination>':
-    'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a directory shared by all hosts, or "off"',
+    'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a directory shared by all hosts, or "off" to keep backups only on the hosts',
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
@@ -65,7 +65,7 @@ export const backupCommands = [
     options: {
       ...toOption,
       '--force': 'replace an existing file',
-      '--encrypt-to <key>': repeated('encrypt the backup with this age public key'),
+      '--encrypt-to <key>': repeated('encrypt the backup with this public key from age-keygen'),
       ...knownByOption,
       ...generationOption,
       ...whyOption,
@@ -84,7 +84,7 @@ export const backupCommands = [
   }),
   group('backup', 'list and verify backups, and configure scheduled backups'),
   command('backup list [cluster]', {
-    about: 'list backups, newest first, and the periods that can be restored',
+    about: 'list backups, newest first, and the time ranges available for point-in-time restore',
     options: listOptions,
     engine: 'reading',
     async run(given, client) {
@@ -121,7 +121,7 @@ export const backupCommands = [
     },
   }),
   command('backup save <backup>', {
-    about: 'download a scheduled backup to this computer, exactly as it is stored',
+    about: 'download a scheduled backup to this computer; an encrypted backup stays encrypted',
     options: { ...toOption, ...s3Options },
     engine: 'reading',
     async run(given, client) {
@@ -131,17 +131,19 @@ export const backupCommands = [
     },
   }),
   command('backup verify [file]', {
-    about: 'check one backup, or rehearse a restore from a backup destination',
+    about: 'check one backup file, or test a restore from the bucket or directory that receives scheduled backups',
     args: {
       file: 'backup or backup destination to verify; a destination is an S3 URL, HOST:/DIRECTORY or a local directory',
     },
     options: {
-      '--cluster <cluster>': "test a restore from this cluster's latest backup and archived log",
+      '--cluster <cluster>': "test a restore from this cluster's latest backup and the writes archived since then",
       ...sourceOptions,
     },
     notes: `
-A rehearsal is a test restore on this computer: it fetches, decrypts and replays the latest backup
-and archived log, and compares checksums. A rehearsal does not change any host or keep any data.
+A test restore (rehearsal) runs on this computer and does not change any host. It downloads and
+decrypts the latest backup, replays the writes archived since then, and verifies checksums.
+The restored data is then deleted.
+
 The exit code is 1 if the restore fails, if the restored data is much older than the live data,
 or if backup files are damaged or missing.`,
     engine: 'reading',

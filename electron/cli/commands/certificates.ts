@@ -23,13 +23,17 @@ import { previewedOptions } from './data.ts';
 const rotateOptions = {
   '--clients': 'renew client certificates even if they are still valid for more than 30 days',
   '--authority': 'also replace the CA; certificates issued by the old CA are rejected afterwards',
-  '--hold': 'with --authority, pause while both CAs are trusted, so that clients can switch to new certificates',
+  '--hold':
+    'with --authority, trust both the old and the new CA until you run this command with --finish, so that clients have time to switch certificates',
   '--finish': {
-    about: 'stop trusting the old CA, after clients have switched to new certificates',
+    about: 'complete a paused CA replacement and stop trusting the old CA; give clients their new certificates first',
     conflicts: ['hold'],
   },
-  '--ca <name>': 'sign the client-facing certificates with this intermediate CA',
-  '--own-ca': { about: "sign the client-facing certificates with the cluster's own CA", conflicts: ['ca'] },
+  '--ca <name>': 'use this intermediate CA to sign the certificates that nodes present to clients',
+  '--own-ca': {
+    about: "use the cluster's own CA to sign the certificates that nodes present to clients",
+    conflicts: ['ca'],
+  },
   ...consentOptions('cluster'),
   ...whyOption,
 };
@@ -39,9 +43,9 @@ export const certificateCommands = [
     about: "renew the nodes' certificates and keys, or replace their CA",
     options: rotateOptions,
     notes: `
-This command does not need a quorum, works with expired certificates, and skips hosts that do
-not respond. A node is restarted only if its release is too old to reload certificates. If the
-command is interrupted, run it again.
+Renewal works even without a quorum or with expired certificates. Hosts that do not respond are
+skipped, so renew again when they are back. A node is restarted only if its version of Synod is
+too old to reload certificates. If the command is interrupted, run it again.
 
 If the CA has expired, the command also replaces the CA. If the CA key is lost, --authority
 pauses as if you had also specified --hold. Switching to a different root CA with --own-ca or
@@ -70,7 +74,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
     },
   }),
   command('auth certificates', {
-    about: "list the cluster's certificates on this computer",
+    about: "list the cluster's certificates that are stored on this computer",
     options: clusterOption,
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
@@ -79,7 +83,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
     },
   }),
   command('auth trust', {
-    about: 'show the intermediate CA, the client CAs, and the issued and revoked certificates',
+    about: 'show which CAs the cluster uses, and which certificates have been issued or revoked',
     options: clusterOption,
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
@@ -91,7 +95,8 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
     about: 'revoke a client certificate and close its connections',
     options: {
       '--user <name>': {
-        about: 'revoke the certificate issued to this user; specify "operator" to revoke the shared client certificate',
+        about:
+          'revoke the certificate issued to this user; specify "operator" to revoke the shared certificate that "cluster access" provides by default',
         conflicts: ['file'],
       },
       '--serial <hex>': {
@@ -118,7 +123,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
       changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),
   }),
   command('auth client-ca remove <fingerprint>', {
-    about: 'stop accepting client certificates issued by a CA, and close their connections',
+    about: 'stop accepting client certificates issued by a CA, and disconnect the clients that use them',
     args: { fingerprint: 'fingerprint of the CA as listed by "auth trust", or its first characters' },
     options: previewedOptions,
     run: ({ fingerprint, ...given }, client) =>
@@ -126,12 +131,13 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
   }),
   group('ca', "manage your company's intermediate CAs, which can sign cluster certificates"),
   command('ca import <name> <files...>', {
-    about: 'import an intermediate CA, or the certificate that was issued for a signing request',
+    about: 'import an intermediate CA, or the certificate that your company issued in response to "ca request"',
     options: passphraseOption,
     notes: `
 The files must contain the certificate chain up to the root. They must also contain the private
 key, unless "ca request" created that key. The supported formats are PEM, DER, PKCS #7 (.p7b)
-and Vault's JSON. The private key is stored unencrypted in the state directory.`,
+and Vault's JSON. The private key is stored unencrypted on this computer, in Synod's state
+directory.`,
     engine: 'anew',
     prepare: async (given) => ({
       name: parseName(given.name),

@@ -30,13 +30,16 @@ import { confirm } from '../terminal.ts';
 import { readText } from '../text-input.ts';
 import { checkPlan, describeFilePlan, noteOnlyKeys } from './plan-text.ts';
 
-export const fileOption = { '--file <file>': 'cluster file that describes the desired state, or "-" for stdin' };
+export const fileOption = {
+  '--file <file>': 'YAML file that describes the desired state of the cluster, or "-" for stdin',
+};
 export const applyOptions = {
   ...fileOption,
   '--confirm <nodes>': commaList(
     'with --file, confirm the deletion of these nodes (--yes alone does not allow deletions)',
   ),
-  '--plan <hash>': 'apply exactly the plan with this hash; refuse if anything has changed since the plan was created',
+  '--plan <hash>':
+    'apply exactly the changes that "cluster plan" showed with this hash; fail if that plan is out of date',
   ...yesOption,
   ...whyOption,
 };
@@ -45,7 +48,7 @@ type FileOptions = Given<typeof applyOptions> & { readonly file: string; readonl
 export const clusterFileCommand = command('cluster file [cluster]', {
   about:
     'print the cluster configuration as YAML, without secrets; you can pass this YAML to "cluster plan" and "cluster apply"',
-  options: { '--schema': 'print the JSON schema for cluster files' },
+  options: { '--schema': 'print the JSON schema of the YAML format instead' },
   engine: 'none',
   run(given) {
     if (given.schema && given.cluster !== undefined) throw new UsageError('specify either a cluster or --schema');

@@ -44,7 +44,7 @@ export const clusterCommands = [
   }),
   command('cluster unwatch <cluster>', {
     about:
-      'ignore the client port checks that are failing now, for example because you closed a port on purpose; once a check passes, new failures are reported again',
+      'stop warning about client ports that are currently unreachable, such as a port that you closed on purpose; monitoring resumes once the port is reachable again',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
@@ -55,14 +55,14 @@ export const clusterCommands = [
   }),
   command('cluster disarm <cluster>', {
     about:
-      'clear the NOSPACE and CORRUPT alarms that clients activated; other alarms clear automatically when their cause is resolved',
+      'clear the NOSPACE and CORRUPT alarms that a client raised through the etcd API; alarms that Synod raised clear automatically when their cause is resolved',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));
     },
   }),
   command('cluster stop-operation <cluster>', {
-    about: 'stop the running operation at a point from which it can be resumed',
+    about: 'stop the operation in progress, such as an upgrade, at a point from which you can resume it',
     async run(given, client) {
       const fleet = await client.fleet.get();
       const { clusterId, name } = findCluster(fleet, given.cluster);
@@ -74,17 +74,18 @@ export const clusterCommands = [
     },
   }),
   command('cluster abandon <cluster>', {
-    about: 'abandon an unfinished change; if the change is still running, stop it first with "cluster stop-operation"',
+    about:
+      'cancel an unfinished change, such as adding a node; if the change is still running, stop it first with "cluster stop-operation"',
     options: consentOptions('cluster'),
     notes: `
 If a new node is still joining the cluster, the node is not added. If a node's data was being
 moved, the node keeps whichever directory has the complete data. Settings revert to the values
-that were last applied. A certificate rotation is not abandoned while other changes are also
-unfinished. After you abandon a change, run "cluster apply" to update the hosts.
+that were last applied. If both a certificate rotation and another change are unfinished, only
+the other change is abandoned. Afterwards, run "cluster apply" to update the hosts.
 
 You can abandon "cluster destroy" as long as it has not deleted anything. If it has already
 stopped nodes, run "cluster apply" afterwards to start them. You can abandon a restore or
-recovery as long as the restored nodes have not served clients. When you abandon a restore or
+recovery as long as the restored data has received no writes. When you abandon a restore or
 recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {
       const { clusterId, name, nodes, keys } = await observedCluster(client, given.cluster);

@@ -13,7 +13,8 @@ import { joinByComma, milliseconds } from '../options.ts';
 import { secretFromStdin } from '../text-input.ts';
 
 const proxyOptions = {
-  '--proxy <url>': 'HTTP proxy for alerts and S3, or "off"; takes effect immediately',
+  '--proxy <url>':
+    'HTTP proxy through which nodes send alerts and S3 backups, or "off"; takes effect without "cluster apply"',
   '--proxy-except <hosts>': {
     about: `bypass the proxy for these ${EXCEPTION_FORMS}; "off" clears the list`,
     parse: joinByComma,

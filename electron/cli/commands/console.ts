@@ -42,9 +42,9 @@ export const consoleCommands = [
     engine: 'none',
     run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
   }),
-  group('lab', 'manage a lab of test SSH hosts on this computer'),
+  group('lab', 'manage the lab, a set of SSH hosts that run on this computer for testing'),
   command('lab up', {
-    about: 'start the lab hosts and add them to the fleet',
+    about: 'start test hosts on this computer and add them to the hosts that Synod manages',
     options: { '--hosts <n>': { about: 'number of hosts', parse: wholeNumber(1, 9), default: 3 } },
     engine: 'anew',
     async run(given, client) {
@@ -56,12 +56,12 @@ export const consoleCommands = [
     },
   }),
   command('lab status', {
-    about: 'list the lab hosts, or the files and processes that a stopped lab left behind',
+    about: 'list the test hosts on this computer, or any files and processes left behind by earlier test hosts',
     engine: 'anew',
     run: printLab,
   }),
   command('lab down', {
-    about: 'delete the lab hosts with all their nodes and data',
+    about: 'delete the test hosts that "lab up" created, with all their nodes and data',
     options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
     engine: 'anew',
     prepare: (given) => refuseOtherName(given, 'lab'),

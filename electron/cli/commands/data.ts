@@ -22,7 +22,7 @@ export const knownByOption = {
 export const readNowOptions = { ...clusterOption, ...knownByOption };
 export const identityOption = {
   '--identity <file>':
-    'age secret key file that decrypts the archived log; needed only to read revisions that have been compacted',
+    'secret key file (age format) for encrypted backups; needed only for compacted revisions, which Synod reads from the backups',
 };
 export const readOptions = {
   ...readNowOptions,

@@ -36,13 +36,14 @@ export const drillArgument = {
 export const drillOptions = {
   ...clusterOption,
   '--seed <number>': {
-    about: 'random seed; the same seed selects the same targets and timing',
+    about: 'seed for the random choices in the drill; the same seed selects the same nodes and durations',
     parse: wholeNumber(0, MAX_SEED),
   },
 };
 export const repeatOption = {
   '--repeat <times>': {
-    about: 'number of runs, with consecutive seeds; stops at the first run that does not pass',
+    about:
+      'run the drill this many times, adding 1 to the random seed each time; stop at the first run that does not pass',
     parse: wholeNumber(1, MAX_REPEATS),
   },
 };

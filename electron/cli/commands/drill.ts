@@ -42,7 +42,7 @@ export const drillCommands = [
     },
   }),
   command('drill save <drill>', {
-    about: 'save a drill in this console, under the name defined in its file',
+    about: 'save a drill so that you can run it by name; the name comes from the drill file',
     args: drillArgument,
     options: { '--replace': 'overwrite a saved drill' },
     engine: 'anew',
@@ -78,13 +78,13 @@ export const drillCommands = [
     run: (given, client) => runDrills(client, [given.drill, ...given.more], given),
   }),
   command('drill simulate <drill>', {
-    about: 'run a drill in the simulator, on a model of the cluster',
+    about: 'predict the result of a drill by simulating it; the real cluster is not affected',
     args: drillArgument,
     options: {
       ...drillOptions,
       ...repeatOption,
       '--nodes <count>': {
-        about: `simulate this many nodes instead of an existing cluster (default without a cluster: ${SIMULATED_NODES})`,
+        about: `simulate this many nodes instead of an existing cluster (default if you have no cluster: ${SIMULATED_NODES})`,
         parse: wholeNumber(1, MAX_SIMULATED_NODES),
         conflicts: ['cluster'],
       },

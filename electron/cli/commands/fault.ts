@@ -57,7 +57,7 @@ const settingMeanings: Record<SettingName, string> = {
   delay: 'delay to add',
   jitter: 'random variation of the delay',
   loss: 'share of messages or packets to drop',
-  cpu: 'share of the time that the node may run',
+  cpu: 'share of CPU time that the node is allowed to use',
   up: 'how long the node runs before each kill',
   bandwidth: 'bandwidth limit',
   size: 'size of the largest packet that is not dropped',
@@ -79,7 +79,7 @@ const settingOptions = Object.fromEntries(
 const injectOptions = {
   '--partition <name>': {
     about:
-      'predefined partition pattern that determines which links are affected; the pattern is applied to the target nodes',
+      'select the affected network links by pattern; for example, "mute" selects the outgoing links of the target nodes',
     choices: partitionNames,
   },
   '--isolate <node>': 'apply the fault to all links to and from this node',
@@ -121,7 +121,7 @@ export const faultCommands = [
     options: {
       '--ttl <duration>': ttlOption(
         USUAL_PAUSE_MS,
-        `${formatDuration(LONGEST_PAUSE_MS.system)} for clusters installed with --place system`,
+        `${formatDuration(LONGEST_PAUSE_MS.system)} if the node runs as a system service`,
       ),
       ...clusterOption,
       ...yesOption,

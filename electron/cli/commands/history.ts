@@ -21,7 +21,7 @@ export const historyCommands = [
     options: {
       '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
       '--search <words>':
-        'show only entries that contain all of these words; the commands recorded in each entry are searched too',
+        'show only entries that contain all of these words, in their text or in the commands that were run',
     },
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
@@ -45,7 +45,7 @@ export const historyCommands = [
       '--metric <names>': 'print only these metrics, such as "cpuRatio,load1"',
       ...periodOptions('1h'),
       '--points <n>': { about: 'maximum number of rows', parse: wholeNumber(2, 600), default: 600 },
-      '--mean': 'when downsampling, use the average instead of the minimum and maximum',
+      '--mean': 'when samples are merged to fit --points, print their average instead of their minimum and maximum',
       '--source <source>': {
         about: "read metrics from Synod's own history or from Prometheus",
         choices: ['own', 'prometheus'],
@@ -95,7 +95,7 @@ export const historyCommands = [
     },
   }),
   command('history status', {
-    about: 'show the size of the metrics history file and any problems with it',
+    about: 'show how much space the recorded metrics use, and any problems with storing them',
     engine: 'reading',
     async run(given, client) {
       const status = await client.history.status();

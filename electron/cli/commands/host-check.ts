@@ -26,7 +26,8 @@ const options = {
     about: 'check whether disk latency is low enough for this election timeout (default: 300)',
     parse: milliseconds({ min: 10, max: 60_000 }),
   },
-  '--fix <check>': 'fix the problem found by this check, as root; shows the commands and asks for confirmation',
+  '--fix <check>':
+    'fix a reported problem, given its name in the "check" column; shows the commands and asks before running them as root',
   ...yesOption,
 };
 type CheckOptions = Values<typeof options>;

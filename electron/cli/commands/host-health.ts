@@ -30,7 +30,7 @@ export const healthCommand = command('host health [hosts...]', {
   args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
   options: {
     '--accept-drives':
-      'accept the current state of drives, storage paths and network interfaces as the baseline for later health checks',
+      'accept the current state of drives, storage paths and network interfaces as normal; later health checks compare against this state',
   },
   engine: 'none',
   run(given) {

@@ -29,7 +29,7 @@ import { grid, table } from '../table.ts';
 import { addAndTrust, type LoginOptions, noteWarnings } from './host-login.ts';
 
 const options = {
-  '--all': 'add all hosts that are not in the fleet yet',
+  '--all': 'add all hosts that have not been added to Synod yet',
   '--inventory <file>': 'Ansible inventory to read: an INI file, a YAML file or a directory',
   '--group <name>': repeated('add the hosts in this inventory group'),
   '--user <user>': 'SSH user; overrides the inventory',

@@ -53,7 +53,7 @@ const fingerprintOption = {
 const wayOptions = {
   '--transport <transport>': {
     about:
-      "SSH client to use: the built-in client (default for new hosts), or the system's OpenSSH for certificates and hardware keys",
+      "SSH client to use: the built-in client (default for new hosts) or the system's OpenSSH; choose OpenSSH if you log in with a certificate or hardware key",
     choices: ['builtin', 'openssh'] as const,
   },
   '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly, "configured" follows ~/.ssh/config',
@@ -118,9 +118,9 @@ export const loginCommands = [
     about: "change a host's name, address or login, and update the clusters that use the host",
     options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
     notes: `
-When Synod connects with the new SSH settings, the host key must be the same as before. Changing
-a node's address restarts nodes, so the command asks for confirmation. To reset a peer, client
-or listen address, set it to "default". If the command is interrupted, run
+New SSH settings are accepted only if the host presents the same host key as before. If you
+change an address that a node uses, nodes must restart, so the command asks for confirmation.
+To reset a peer, client or listen address, set it to "default". If the command is interrupted, run
 "synod cluster apply CLUSTER" to complete the change.
 Exit codes: 1 refused, failed or partly done; 2 preview only, or some nodes are not updated yet.`,
     prepare({ flags }) {

@@ -62,7 +62,7 @@ export const hostCommands = [
     options: {
       '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
-        about: 'how long to wait until the host can safely go down (default: 0s)',
+        about: 'if the host cannot safely go down yet, keep trying for this long (default: 0s)',
         parse: duration(turnWaitBounds),
       },
       ...whyOption,
@@ -74,7 +74,7 @@ export const hostCommands = [
     },
   }),
   command('host maintenance exit <host>', {
-    about: "end the maintenance once the host's nodes have caught up",
+    about: 'take a host out of maintenance once its nodes have caught up with their clusters',
     options: {
       '--wait <duration>': {
         about: "how long to wait for the host's nodes to catch up (default: 1m)",
@@ -94,21 +94,22 @@ export const hostCommands = [
     options: {
       '--run <command>': 'run this command as root on each host before rebooting it',
       '--for <duration>': {
-        about: 'how long each host may stay in maintenance; also the timeout for the --run command (default: 1h)',
+        about:
+          'how long each host may stay in maintenance, with its alerts silenced; also the timeout for the --run command (default: 1h)',
         parse: duration(turnBounds),
       },
       '--wait <duration>': {
         about: 'timeout for each step that waits for a host or its nodes (default: 15m)',
         parse: duration(rebootWaitBounds),
       },
-      '--allow-degraded': 'continue even if another node is down, as long as a quorum remains',
+      '--allow-degraded': 'reboot even if a node on another host is down, as long as each cluster keeps its quorum',
       ...yesOption,
       ...whyOption,
     },
     notes: `
-The command waits for each host's nodes to catch up, and stops at the first failure. If you run
-the command again within a day, it continues where it stopped. The computer that runs Synod is
-never rebooted.`,
+After each reboot, the command waits for the host's nodes to catch up. It stops at the first
+failure. If you run the command again within a day, it continues where it stopped. The computer
+on which you run the command is never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedFleet(client);
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
@@ -119,7 +120,7 @@ never rebooted.`,
     },
   }),
   command('host remove <host>', {
-    about: 'remove a host from the fleet; the host must have no nodes',
+    about: 'remove a host from Synod; the host must have no nodes',
     options: {
       '--gone': 'treat the host as permanently lost; Synod will never clean up the files of its former nodes',
       ...consentOptions('host'),

@@ -12,7 +12,7 @@ import { clusterOption, keptPeriodOf, outOption, periodOptions } from '../option
 
 export const bundleCommands = [
   command('incident export', {
-    about: 'save all diagnostic data for a period as a bundle file, without secrets or stored values',
+    about: 'save all diagnostic data for a period in one file (a bundle); secrets and the values of keys are left out',
     options: {
       ...clusterOption,
       ...periodOptions('15m'),
@@ -43,7 +43,7 @@ export const bundleCommands = [
     },
   }),
   command('incident open <file>', {
-    about: 'open a diagnostic bundle read-only; no state directory or network is required',
+    about: 'view a file from "incident export" in a read-only console; needs no setup or network access',
     engine: 'none',
     run: (given) => openBundle(given.file, given),
   }),

@@ -45,7 +45,7 @@ const pickOptions = {
   '--deletions': 'select only changes that deleted keys',
 };
 const targetOptions = {
-  '--revision <number>': 'revision to revert, or several revisions, such as 341-350+352',
+  '--revision <number>': 'revision or revisions to revert; for example, 341-350+352 means 341 to 350, and 352',
   '--to <time>':
     'revert the changes made since this time: a relative time (15m), a time of day (14:02), or a date and time',
   ...pickOptions,
@@ -113,7 +113,7 @@ export const keyChangeCommands = [
     options: {
       ...targetOptions,
       '--seen <revision>':
-        'to continue from an earlier preview, pass the revision that it printed; changes after that revision are not reverted',
+        'do not revert changes made after this revision; Synod adds this option to the command that it suggests after a preview or an interruption',
       ...identityOption,
       ...previewedOptions,
     },

@@ -18,7 +18,7 @@ import { answered, noSuchKey, parseKey, parseRevision, read, readOptions, whereO
 
 const MOST_LISTED = 10_000;
 const NEWLINE = 0x0a;
-const KEYS = String.raw`Type keys with the same escapes as in listings: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
+const KEYS = String.raw`To type special characters in a key, use these escapes: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
 
 export const seenOption = {
   '--seen <revision>': 'change the key only if it has not been modified since this revision',
@@ -59,8 +59,10 @@ export const keyCommands = [
   }),
   command('kv put <key> [value]', {
     about:
-      'create or update a key; an update requires --seen with the revision shown by "kv get", and keeps any lease attached to the key',
-    args: { value: 'value to write (default: read from stdin as is; at a terminal, the final newline is removed)' },
+      'create or update a key; to update a key, pass its revision from "kv get" to --seen; an updated key keeps its lease',
+    args: {
+      value: 'value to write (default: read from stdin); a final newline is removed only if stdin is a terminal',
+    },
     options: { ...clusterOption, ...seenOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {
       const seenRevision = parseRevision(seen) ?? 0;

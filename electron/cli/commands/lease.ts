@@ -73,7 +73,8 @@ export const leaseCommands = [
   command('lease revoke [lease]', {
     about: 'revoke a lease, or all leases of a client; this deletes their keys and releases their locks',
     options: {
-      '--by <name>': 'revoke all leases granted by this user, certificate name or address, or by "NAME at ADDRESS"',
+      '--by <name>':
+        'revoke all leases that this client created; specify a user name, a certificate name, an address, or "NAME at ADDRESS"',
       ...previewedOptions,
     },
     prepare({ lease, by }): { lease: string } | { by: string } {

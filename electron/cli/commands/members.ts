@@ -18,7 +18,7 @@ const notes = `
 The command shows the steps and their effect on the quorum, then asks for confirmation. With
 --yes, you skip the prompt and agree to any write downtime and data deletion that the change
 causes. If the command is interrupted, run it again.
-Exit codes: 1 refused or failed; 2 preview only.`;
+Exit codes: 1 the change was refused or failed; 2 you did not confirm, so nothing was changed.`;
 const node = 'name, ID or host of the node';
 const changeOptions = {
   ...yesOption,
@@ -29,7 +29,7 @@ const changeOptions = {
 };
 const newNodeOptions = {
   '--data-dir <dir>':
-    "data directory for the node (default: the standard location for the cluster's installation mode)",
+    'data directory for the node (default: a directory under ~/.synod, or under /var/lib/synod if the cluster was created with --place system)',
   '--peer-port <port>': portNumber('peer port of the new node (default: same as the other nodes)'),
   '--client-port <port>': portNumber('client port of the new node (default: same as the other nodes)'),
   ...changeOptions,
@@ -58,7 +58,7 @@ export const memberCommands = [
     options: {
       ...newNodeOptions,
       '--standard-data-dir': {
-        about: 'use the standard data directory instead of reusing the directory of the old node on the same host',
+        about: 'use the default data directory (see --data-dir) instead of reusing the directory of the old node',
         conflicts: ['dataDir'],
       },
     },

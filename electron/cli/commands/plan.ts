@@ -48,7 +48,7 @@ export const planCommands = [
     },
   }),
   command('cluster plan [cluster]', {
-    about: 'show the pending changes on each host, without changing anything',
+    about: 'preview the changes that "cluster apply" would make on each host',
     options: { ...fileOption, ...newClusterOptions },
     notes,
     engine: 'none',
@@ -68,7 +68,7 @@ export const planCommands = [
     },
   }),
   command('cluster apply [cluster]', {
-    about: 'apply the pending changes and verify them',
+    about: 'make and verify the changes that "cluster plan" shows, such as new settings or an upgrade',
     options: applyOptions,
     notes,
     engine: 'none',

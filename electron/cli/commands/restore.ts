@@ -38,7 +38,7 @@ const restoreOptions = {
   ...asNewOptions,
   ...momentOptions,
   '--bump-revision <number>': {
-    about: 'amount to add to the revision of the restored data',
+    about: 'amount to add to the revision of the restored data, so that clients do not see the revision go backwards',
     default: String(USUAL_REVISION_BUMP),
   },
   ...sourceOptions,
@@ -55,7 +55,7 @@ export const restoreCommands = [
   command('cluster restore [file]', {
     about: 'restore a backup or a point in time into an existing or new cluster',
     args: {
-      file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; with --at or --revision, you can specify a backup destination here',
+      file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; with --at or --revision, optionally the directory or S3 URL where the backups are stored',
     },
     options: restoreOptions,
     notes: `
@@ -63,20 +63,20 @@ The command verifies the backup, then restores keys, leases, users and roles. A 
 the revision and compacts the history, so that clients reload their data. If the command is
 interrupted, run it again.
 
---at and --revision perform a point-in-time restore by replaying the archived log on this
-computer. "backup list" shows the periods that can be restored. The log is read from the
-cluster's backup destination. To read the log from somewhere else, pass an S3 URL,
+--at and --revision perform a point-in-time restore: this computer replays the log of writes
+that the cluster has archived with its backups. "backup list" shows the periods that can be
+restored. To read the backups and the log from another location, pass an S3 URL,
 HOST:/DIRECTORY or a local directory as the file argument.
 
 With --into, the command asks for confirmation, and the cluster keeps its hosts, ports,
 certificates and settings. The replaced data stays on the hosts, so that "cluster undo-restore"
 can roll back to it.
-Exit code 2 means that only a preview was shown.
+Exit code 2 means that you did not confirm, so nothing was changed.
 
 With --name and --hosts, the backup is restored into a new cluster with a new ID and new
-certificates. For a new cluster, --bump-revision 0 keeps the revision and history. If a restore
-into a new cluster is interrupted, you can resume it with "cluster create", without specifying
-the backup file again.`,
+certificates. For a new cluster, --bump-revision 0 keeps the backup's revision and history. If
+a restore into a new cluster is interrupted, you can resume it with "cluster create", without
+specifying the backup file again.`,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)
@@ -127,7 +127,7 @@ the backup file again.`,
     about: 'roll a cluster back to the data that it had before a restore or recovery',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
-      'Like a restore, this command raises the revision and keeps the replaced data on the hosts.\nExit code 2 means that only a preview was shown.',
+      'Like a restore, this command raises the revision and keeps the replaced data on the hosts.\nExit code 2 means that you did not confirm, so nothing was changed.',
     run: ({ generation = null, ...given }, client) =>
       restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
   }),
@@ -158,21 +158,27 @@ the backup file again.`,
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
       '--without <nodes>': commaList(
-        'exclude these nodes from the recovered cluster; data is still recovered from their disks, unless the nodes of the cluster have conflicting logs',
+        'nodes to leave out of the recovered cluster (the writes on their disks are normally still recovered)',
       ),
-      '--accept-loss':
-        'continue even if none of the current data can be recovered, or if Synod fails to save data that a running node holds only in memory',
+      '--accept-loss': 'allow a recovery that leaves the cluster empty or with outdated data (see below)',
       ...inPlaceOptions,
     },
     notes: `
 The command reads the disks of the remaining nodes and shows which data may be lost. The nodes
 on reachable hosts then resume service with the same endpoints and certificates. The data from
 before the recovery stays on the hosts (see "cluster set-aside"). The recovered cluster rejects
-any node that was left out of the recovery.
+any node that was left out of the recovery. If the nodes disagree about which writes were
+committed, the disks of the nodes listed in --without are ignored.
 
-The recovery stops if a lost host responds before the recovered nodes have served clients. If
-the command is interrupted, run it again or run "cluster abandon". Exit code 2 means that only a
-preview was shown.`,
+If no remaining node has the current data, --accept-loss lets the cluster start empty or with
+older data; restore a backup afterwards. If a node is still running after its files were deleted,
+Synod tries to save the data from that node's memory. If saving fails, --accept-loss lets the
+recovery continue without that data.
+
+If a lost host comes back before the recovered cluster has accepted a write, Synod cancels the
+recovery, and the nodes return to their previous data. If the command is interrupted, run it again
+to continue, or run "cluster abandon" to cancel the recovery.
+Exit code 2 means that you did not confirm, so nothing was changed.`,
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
       const { clusterId, name } = cluster;

@@ -51,7 +51,7 @@ export const statusCommands = [
     command(usage, {
       about: "show a cluster's leader and health, and each node's replication progress",
       options: {
-        '--exit-code': 'set the exit code according to the least healthy cluster',
+        '--exit-code': 'report the health in the exit code; if several clusters are shown, report the worst health',
         '--watch': {
           about: 'keep updating the status until Ctrl-C; with --json, print one object per line',
           conflicts: ['exitCode'],

@@ -27,7 +27,7 @@ import { findIncident, timeZone } from './incident.ts';
 
 const variantsOption = {
   '--with <changes>': repeated(
-    `setting changes to simulate, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: try more nodes, other timeouts and other leaders)`,
+    `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: try more nodes, other timeouts and other leaders)`,
   ),
 };
 
@@ -61,7 +61,7 @@ export const whatIfCommands = [
     about: 'print a drill (chaos test) that imitates an incident, and list the aspects that the drill cannot reproduce',
     options: {
       '--out <file>': 'write the drill to this file instead of printing it',
-      '--save': 'save the drill in this console as incident-ID instead of printing it',
+      '--save': 'save the drill for "drill run" under the name incident-ID, instead of printing it',
       '--replace': 'overwrite an existing file or saved drill',
     },
     async run({ out, save, replace = false, ...given }, client) {

@@ -84,7 +84,7 @@ describe.skipIf(!runs)('the console', () => {
     await page.keyboard.press('End');
     await page.keyboard.press('ArrowLeft');
     await shown(at('slot-judgement'), /Chosen/);
-    await shown(at('slot-detail'), /Chosen between .*put load\//s);
+    await shown(at('slot-detail'), /Committed between .*put load\//s);
     for (const name of nodeNames) await shown(at('slot-detail').getByRole('row', { name }), /applied\s+\d+\.\d/);
     const slot = Number(/\/log\/(\d+)$/.exec(page.url())?.[1]);
     await at('go-to-slot').fill(String(slot - 40));
@@ -280,7 +280,7 @@ describe.skipIf(!runs)('the console', () => {
       const frozenAtMs = performance.now();
       await shown(at('health-headline'), /^Unknown/);
       expectQuick('from a frozen engine to "Unknown"', performance.now() - frozenAtMs, { limitMs: 5000 });
-      expect(await at('connection-lost').innerText()).toMatch(/The Synod engine does not respond/);
+      expect(await at('connection-lost').innerText()).toMatch(/The console's background process does not respond/);
       const conditions = () => Promise.all(nodeNames.map((name) => cluster.condition(name)));
       const unknownAtMs = performance.now();
       await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));

@@ -22,9 +22,9 @@ import { formatDate } from '../../../words/format.ts';
 
 const replacements = {
   none: null,
-  interrupted: 'A certificate replacement was interrupted.',
-  paused: 'The CA replacement is waiting for clients to switch to the new CA.',
-  keepsFormer: 'The CA replacement is waiting for clients to switch to the new CA.',
+  interrupted: 'A certificate replacement was interrupted. Choose Replace to resume it.',
+  paused: 'Give clients their new certificate files, then choose Replace to finish replacing the CA.',
+  keepsFormer: 'Give clients their new certificate files, then choose Replace to finish replacing the CA.',
   superseded: 'Another console started replacing the CA.',
 };
 
@@ -76,7 +76,7 @@ function Expiry({ at }: { at: number | null }) {
   const isSoon = at - now < RENEW_CERTIFICATES_BEFORE_MS;
   return (
     <span className={isSoon ? 'font-medium text-warn' : undefined}>
-      {at <= now ? 'Expired: ' : isSoon ? 'Expiring soon: ' : 'The first certificate expires on '}
+      {at <= now ? 'Expired: ' : isSoon ? 'Expiring soon: ' : 'The next certificate expiry is on '}
       {formatDate(at)}.
     </span>
   );

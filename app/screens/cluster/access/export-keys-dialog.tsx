@@ -28,7 +28,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     <ChangeDialog
       onClose={onClose}
       title={`Export the CA key of ${cluster.name}`}
-      description="Export the CA key for another console, or in case this computer is lost. A console with the CA key can change nodes, add nodes and sign the cluster record that is stored on the hosts. If the cluster has an intermediate CA, the file also contains that CA's key."
+      description="Export the CA key for another console, or in case this computer is lost. A console with the CA key can change the cluster's settings and members, and issue certificates. If the cluster has an intermediate CA, the exported file also contains that CA's key."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}
@@ -44,7 +44,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
             with the passphrase.
           </p>
           <p className="text-dim">
-            Before you adopt the cluster, check that the other console shows this CA fingerprint:
+            When you add the cluster to another console, check that “Adopt a cluster” shows this CA fingerprint:
           </p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
           <FailureNote failure={noting.error} />

@@ -36,8 +36,8 @@ function Renew(props: ClusterDialogProps) {
     >
       <p>
         Gives the nodes new keys and certificates. The nodes load them without restarting. The replacement needs no
-        quorum and works even if the certificates have expired. Client certificates are replaced only if they expire
-        within 30 days. If an earlier replacement was interrupted, Synod resumes it.
+        quorum and works even if the certificates have expired. By default, client certificates are replaced only if
+        they expire within 30 days. If an earlier replacement was interrupted, Synod resumes it.
       </p>
       <CheckField
         label="Replace the clients' certificates too"
@@ -90,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="With this option, clients that still use old certificates are refused. Without this option, the old CA stays trusted, and Synod updates any hosts that it skipped earlier in the replacement."
+        hint="With this option, clients that still use old certificates are refused. Without it, the old CA stays trusted, and Synod only updates hosts that do not have the new certificates yet."
         checked={finish}
         onChange={setFinish}
       />
@@ -114,7 +114,9 @@ function ReplaceLost(props: ClusterDialogProps) {
         certificates.
       </p>
       <Sentences
-        items={['Other consoles must adopt the cluster again. The new CA is recorded in the audit log.']}
+        items={[
+          'Afterwards, adopt the cluster again on every other console that manages it. The new CA is recorded in the audit log.',
+        ]}
         tone="warning"
       />
     </Rotation>
@@ -156,8 +158,8 @@ function Rotation(
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
         <p className="mt-1 text-xs text-faint">
-          If you change to a different root CA, you must also replace the cluster's CA, because clients must switch to
-          the new root CA.
+          If the selected CA has a different root than the current one, clients must switch to the new root. In that
+          case, you must replace the cluster's own CA too.
         </p>
       </Fold>
       {isEarlier && (

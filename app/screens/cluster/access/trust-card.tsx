@@ -46,9 +46,12 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
       <p className="pb-2 text-xs text-dim [overflow-wrap:anywhere]">
         {ca === null
           ? "Clients verify the nodes with the cluster's own CA."
-          : `Clients verify the nodes with the root CA ${ca.root} and the intermediate CA ${ca.subject}, valid until ${formatDate(ca.untilUnixMs)}.`}
+          : `Clients verify the nodes with the root CA ${ca.root} and the intermediate CA ${ca.subject}. This chain is valid until ${formatDate(ca.untilUnixMs)}.`}
         {ca?.hasKey === false && (
-          <span className="font-medium text-warn"> The intermediate CA's key is not on this computer.</span>
+          <span className="font-medium text-warn">
+            {' '}
+            The intermediate CA's key is not on this computer. Import the key to renew the certificates that it signed.
+          </span>
         )}
       </p>
       <ul className="border-t border-line">

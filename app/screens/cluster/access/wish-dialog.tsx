@@ -81,7 +81,7 @@ function Enable({ state, ...frame }: FormProps) {
       {!state.users.some(({ name }) => name === ROOT) && (
         <CheckField
           label="Set a password for the new root user"
-          hint="Authentication requires a root user. Without a password, root logs in with a certificate, which this console can issue."
+          hint="Authentication requires a root user, so Synod creates one. If you set no password, root logs in with a certificate, which this console can issue."
           checked={hasPassword}
           onChange={setHasPassword}
         />

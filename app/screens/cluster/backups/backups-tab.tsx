@@ -51,7 +51,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Point-in-time restore"
               verb="Restore"
               danger
-              said="Restores the data as it was at any time or revision that the archived log covers."
+              said="Restores the data to a time or revision that you choose, using a backup and the archived log of later writes."
               testId="backup-restore-moment"
               onClick={() => setMomentOpen(true)}
             />

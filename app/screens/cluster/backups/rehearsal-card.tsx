@@ -20,7 +20,7 @@ export function RehearsalCard({ cluster }: { cluster: ClusterView }) {
   const { data: last, error } = useQuery(perOccasion(JSON.stringify([backups?.settings, generationNumber]), options));
   if (backups?.settings.store === undefined) return null;
   return (
-    <Card title="Restore rehearsal" aside="does not change any host" testId="rehearsal">
+    <Card title="Restore rehearsal" aside="a test restore on this computer; no host is changed" testId="rehearsal">
       <div className="flex items-center gap-2">
         <div className="grid min-w-0 flex-1 gap-1 [overflow-wrap:anywhere]">{last && <Last {...last} />}</div>
         <Button needsEngine data-testid="rehearsal-open" onClick={() => setOpen(true)}>
@@ -43,11 +43,11 @@ function Last({ succeeded, failed, isOutdated }: LastRehearsals) {
       )}
       {isOutdated && (
         <p className="text-warn">
-          Rehearse again. Since the last successful rehearsal, the backup destination or encryption keys have changed,
-          or the cluster has been restored or recovered.
+          Rehearse again. The last successful result no longer applies, because it predates a restore, a recovery, or a
+          change of backup destination or encryption keys.
         </p>
       )}
-      {succeeded === null && <p className="text-dim">No rehearsal has succeeded on this console yet.</p>}
+      {succeeded === null && <p className="text-dim">This console has no record of a successful test restore.</p>}
       {succeeded && !isOutdated && (
         <p className="text-dim">
           Last succeeded on <b className="font-medium text-text">{formatMoment(succeeded.startedAtUnixMs)}</b>: revision{' '}

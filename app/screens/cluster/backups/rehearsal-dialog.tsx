@@ -29,7 +29,7 @@ export function RehearsalDialog({ cluster, onClose }: { cluster: ClusterView; on
       open
       onClose={onClose}
       title={`Rehearse a restore of ${name}`}
-      description="Downloads the latest backup and archived log, replays them on this computer and compares checksums. The downloaded data is not kept."
+      description="Downloads the latest backup and the archived log of later writes, restores them on this computer as a test, and verifies the checksums. The downloaded data is then deleted."
       buttons={[
         { label: isFetching ? 'Cancel' : 'Close', onClick: onClose },
         {

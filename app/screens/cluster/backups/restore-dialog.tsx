@@ -79,7 +79,7 @@ function RestoreDialog(
     <ChangeDialog
       {...dialog}
       size="lg"
-      description="The cluster keeps its hosts, ports and certificates. Its current data is set aside on the hosts, not deleted."
+      description="The cluster keeps its hosts, ports and certificates. Its current data is set aside on the hosts, so you can roll back to it later."
       look="dangerSolid"
       confirm={{ name: cluster.name, that: 'its data will be replaced' }}
       asksWhy

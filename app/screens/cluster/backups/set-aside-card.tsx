@@ -29,12 +29,13 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
   const generations = found?.generations ?? [];
   const onClose = () => setOpen(null);
   return (
-    <Card title="Data set aside" aside="on the hosts" testId="set-aside">
+    <Card title="Data set aside" aside="data from before a restore or recovery, kept on the hosts" testId="set-aside">
       <FailureNote failure={failure} />
       {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
       {found?.generations.length === 0 && (
         <p className="py-2 text-dim">
-          No set-aside data was found. When you restore in place, the previous data is kept and listed here.
+          No earlier data was found. When you restore a backup into this cluster, the data that it replaces is kept and
+          listed here.
         </p>
       )}
       <ul>
@@ -43,7 +44,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
             verb="Roll back"
-            said={`${hasServed ? '' : 'The restore of this data was interrupted. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
+            said={`${hasServed ? '' : 'This data comes from a restore that did not finish. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}
             onClick={() => setOpen(generation)}
           />
@@ -52,7 +53,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
           <WorkRow
             title="Save as a backup"
             verb="Save"
-            said="Saves set-aside data to a backup file on this computer. The cluster keeps running."
+            said="Saves the earlier data that you select to a backup file on this computer. The cluster keeps running."
             testId="set-aside-save"
             onClick={() => setOpen('save')}
           />
@@ -62,7 +63,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             title="Delete all set-aside data"
             verb="Delete"
             danger
-            said="Frees disk space, but you can no longer roll back. Nodes that were excluded during a recovery keep their data."
+            said="Frees disk space, but you can no longer roll back. Data on former members of the cluster is not deleted."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />
@@ -101,7 +102,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data."
       verb="Delete"
       look="dangerSolid"
-      confirm={{ name, that: 'its set-aside data will be deleted' }}
+      confirm={{ name, that: 'the data kept for rollback will be deleted' }}
       asksWhy
       order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
       preview={stepsPreview}

@@ -102,8 +102,8 @@ function PeriodLine({ period }: { period: Period | undefined }) {
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low, because the
-      nodes record only the top three entries of each list every five seconds.{' '}
+      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low. For each
+      five-second interval, a node stores only the top three rows of each table below.{' '}
       <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
         Show the last minute
       </Button>
@@ -123,7 +123,7 @@ function Lists({ report, clusterId }: { report: TrafficReport | null; clusterId:
       <ListCard table={tables.clients} empty={empty} className={wide} clusterId={clusterId} />
       <ListCard
         table={tables.holdings}
-        empty={report?.holdings ? 'Clients hold no resources.' : 'Unknown.'}
+        empty={report?.holdings ? 'No client has a connection, watch or lease.' : 'Unknown.'}
         className={wide}
         clusterId={clusterId}
       />

@@ -110,7 +110,8 @@ export function KeyDetail(props: {
           <Busy>Reading…</Busy>
         ) : (
           <p className="text-dim">
-            This key does not exist, and the {history.data?.unread && 'remaining '}history has no value for it.
+            This key does not exist. No earlier value was found in the history
+            {history.data?.unread && ' that was searched'}.
           </p>
         ))}
       {shown !== null && newest !== undefined && earlier !== undefined && (

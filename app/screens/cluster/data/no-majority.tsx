@@ -86,7 +86,9 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
               <Swatch memberSlot={node.memberSlot} /> Read from {node.name}
             </Button>
             {node.sample !== null && (
-              <span className="text-xs text-faint">applied up to slot {formatCount(node.sample.appliedUpTo)}</span>
+              <span className="text-xs text-faint">
+                has data up to log index {formatCount(node.sample.appliedUpTo)}
+              </span>
             )}
           </li>
         ))}

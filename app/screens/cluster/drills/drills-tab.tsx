@@ -156,8 +156,8 @@ function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }
         </output>
         <p className="mr-auto text-dim">
           {state === 'ended'
-            ? `The first run used seed ${firstSeed}.`
-            : `The current seed is ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Keep this window open so that the remaining runs can start.'}`}
+            ? `The first run used random seed ${firstSeed}.`
+            : `This run uses random seed ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further runs will start.' : 'Keep this window open so that the remaining runs can start.'}`}
         </p>
         {state === 'running' && (
           <Button size="sm" onClick={() => changeSeries(clusterId, { state: 'last' })}>

@@ -40,7 +40,7 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
       placeholderData: keepPreviousData,
     }),
   );
-  const progress = wanted > 1 ? `Simulating seed ${(repeated?.done ?? 0) + 1} of ${runs}…` : 'Simulating…';
+  const progress = wanted > 1 ? `Simulating run ${(repeated?.done ?? 0) + 1} of ${runs}…` : 'Simulating…';
   return (
     <Card
       title="Prediction"
@@ -48,15 +48,15 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
       aside={isFetching ? <Busy className="h-4">{progress}</Busy> : 'simulated; no host is affected'}
     >
       <FailureNote failure={error} />
-      {isValid === false && <p className="text-dim">The simulator runs as soon as the drill file is valid.</p>}
+      {isValid === false && <p className="text-dim">Correct the errors in the drill file to see a prediction.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
           <div>
             <Verdict {...data.prediction} testId="predicted-verdict" />
             <p className="text-xs text-faint">
-              Seed {data.seed}
+              Simulated with random seed {data.seed}
               {data.done > 1 &&
-                `. The drill passed with the previous ${data.done === 2 ? 'seed' : `${data.done - 1} seeds`}`}
+                `. The previous ${data.done === 2 ? 'simulated run' : `${data.done - 1} simulated runs`} passed`}
               .
             </p>
           </div>
@@ -129,7 +129,7 @@ function WhatIfButton({ given }: { given: GivenDrill }) {
         onClose={() => setOpen(false)}
         size="xl"
         title="What if"
-        description="The simulator runs this drill with other settings and cluster layouts; no host is affected."
+        description="Simulates this drill with other settings and cluster layouts, so that you can compare the results. No host is affected."
       >
         <WhatIf given={given} />
       </Dialog>

@@ -62,7 +62,8 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
       </Card>
       {chosen === null && (
         <p className="px-1 text-dim">
-          Select a slot (a log position) to see its value, the nodes that store it, and the quorum that committed it.
+          Select a slot (a log position) to see its value, the nodes that store it, and the quorum that chose
+          (committed) it.
           {shown > 0 && ' The slot below was the newest when you opened this tab:'}
         </p>
       )}

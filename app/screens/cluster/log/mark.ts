@@ -28,7 +28,7 @@ export const markWords: Record<MarkKind, string> = {
   decided: 'chosen, not applied yet',
   accepted: 'accepted',
   noOp: 'no-op',
-  stopEntry: 'stop entry: new configuration',
+  stopEntry: 'membership change',
   hole: 'hole',
   unwritten: 'chosen, not yet on disk',
   faulty: 'faulty: lost or corrupted on disk',

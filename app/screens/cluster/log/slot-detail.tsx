@@ -71,15 +71,15 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   if (decidedBetween === null)
     return (
       <p className="text-dim">
-        It is unknown when this slot was committed: the log has no timestamps, and this console was not running at the
-        time.
+        It is unknown when this log entry was committed: the log has no timestamps, and this console was not running at
+        the time.
       </p>
     );
   const { afterUnixMs, byUnixMs } = decidedBetween;
   return (
     <p className="text-dim">
-      Chosen {afterUnixMs === null ? 'before' : `between ${formatClock(afterUnixMs)} and`} {formatClock(byUnixMs)} on{' '}
-      {formatDateTime(byUnixMs).slice(0, 10)}, according to this console's samples.
+      Committed {afterUnixMs === null ? 'before' : `between ${formatClock(afterUnixMs)} and`} {formatClock(byUnixMs)} on{' '}
+      {formatDateTime(byUnixMs).slice(0, 10)}, according to the metrics that this console collected.
     </p>
   );
 }
@@ -135,11 +135,12 @@ function SlotValue({ value, from }: { value: ShownValue | null; from: string | n
 function Value({ value }: { value: ShownValue }) {
   switch (value.kind) {
     case 'noOp':
-      return <p>A new leader filled this slot with a no-op, which changes no data.</p>;
+      return <p>A new leader filled this gap in the log with a no-op, an entry that changes no data.</p>;
     case 'stopEntry':
       return (
         <p>
-          Configuration {value.configId}, valid from the next slot:{' '}
+          This log entry changes the cluster's membership to version {value.configId}. From the next entry on, the
+          members are{' '}
           {value.members.map(({ name, role }) => (role === 'voter' ? name : `${name} (learner)`)).join(', ')}.
         </p>
       );
@@ -177,7 +178,7 @@ function Command({ value }: { value: Extract<ShownValue, { kind: 'command' }> })
         <p className="mt-1 text-faint">and {plural(operationCount - operations.length, 'operation')} more</p>
       )}
       <p className="mt-2 text-xs text-faint">
-        request {formatCount(request.sequence)} of member {request.origin}
+        request {formatCount(request.sequence)} received by member {request.origin}
       </p>
     </>
   );

@@ -84,7 +84,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
     >
       <TextField
         label="Report a problem after"
-        hint="For a node that is down, the delay is six times as long, so that a restart does not cause an alert."
+        hint="A node that is down is reported only after six times this delay, so that a restart does not cause an alert."
         problem={typeof afterMs === 'number' ? null : afterMs.message}
         value={after}
         onChange={(event) => setAfter(event.target.value)}
@@ -114,7 +114,7 @@ const meanings: Readonly<Record<Kind, string>> = {
   webhook: 'The nodes post to a chat tool, or to any service that accepts the Alertmanager webhook format.',
   mail: 'The nodes send an email when a problem starts and another when it is resolved.',
   heartbeat:
-    'A node requests this URL once per minute while the cluster is serving clients. If the whole site fails, the requests stop, so the receiver can detect the failure.',
+    'A node requests this URL once per minute while the cluster is serving clients. Use a service that notifies you when the requests stop, so that you are alerted even if all hosts fail.',
 };
 
 const formats = [
@@ -172,7 +172,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
         <div className="grid grid-cols-2 gap-3">
           <TextField
             label="URL"
-            hint="The URL may contain a token, so only its host is shown afterwards."
+            hint="The URL may contain a token, so after you save it, Synod shows only its host name."
             className="col-span-2"
             {...field('url')}
           />

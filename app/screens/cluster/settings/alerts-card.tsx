@@ -43,7 +43,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
       testId="alerts-card"
       aside={
         <span className="flex items-center gap-2">
-          {hasReceivers && `sent by the nodes after ${formatDuration(alerts.afterMs)}`}
+          {hasReceivers && `sent once a problem lasts ${formatDuration(alerts.afterMs)}`}
           {hasReceivers && opens('Change…', { dialog: 'settings' })}
           {hasReceivers && opens('Silence…', { dialog: 'silence' })}
           {opens('Add a receiver…', { dialog: 'add' })}
@@ -52,8 +52,8 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
     >
       {!hasReceivers && (
         <p className="text-dim">
-          Without a receiver, you are notified of problems only while a console is running. Add a receiver to have the
-          nodes send alerts to Alertmanager, a chat tool or an email address.
+          You are currently notified of problems only while a console is running. To have the nodes send alerts at any
+          time, add a receiver: Alertmanager, a chat tool or an email address.
         </p>
       )}
       <ul>
@@ -93,7 +93,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           verb="Remove"
           change={{ kind: 'remove', name: asked.name }}
         >
-          <p>The nodes stop sending to this receiver, and its secret is deleted from the hosts.</p>
+          <p>The nodes stop sending alerts to this receiver, and its credentials are deleted from the hosts.</p>
         </AlertChangeDialog>
       )}
       {asked?.dialog === 'endSilence' && (

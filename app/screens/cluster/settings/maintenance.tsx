@@ -10,7 +10,7 @@ import { WorkRow } from '../../../ui/work-row.tsx';
 import { ProxyDialog } from './alert-dialogs.tsx';
 
 const NO_WAY_BACK =
-  'The cluster has accepted large writes, so it cannot be downgraded to a release that does not support them.';
+  'The cluster has accepted large writes (for example, over 1.5 MiB). You can no longer downgrade it to a Synod release that does not support such writes.';
 
 export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const [isProxyOpen, setProxyOpen] = useState(false);

@@ -86,7 +86,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       {cluster.hasUnrecordedMembers && (
         <p>
           The cluster's membership was changed outside this console. If an etcd client made the change, apply this plan
-          to record the new membership.
+          to update Synod's saved list of members.
         </p>
       )}
       {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}

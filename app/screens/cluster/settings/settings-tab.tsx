@@ -83,7 +83,8 @@ function UpgradeCard() {
       <p>
         This console installs release <span className="font-mono text-xs">{release}</span>.{' '}
         <span className="text-dim">
-          If a node runs a different release, applying the plan upgrades the nodes one by one.
+          To upgrade nodes that run a different release, click Review next to Plan, then apply the plan. The nodes are
+          upgraded one by one.
         </span>
       </p>
     </Card>

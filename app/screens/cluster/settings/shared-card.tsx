@@ -55,12 +55,12 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
           <LockLine shared={shared} />
           {shared.behind === null && !hasMajorityAnswered(shared) ? (
             <Line icon={<CircleHelp aria-hidden className="mt-0.5 size-4 text-warn" />}>
-              Too few hosts responded, so this console cannot check whether its record of the cluster is up to date.
+              Too few hosts responded, so this console cannot check whether another console has changed the cluster.
             </Line>
           ) : shared.behind === null ? (
             <Line icon={<CircleCheck aria-hidden className="mt-0.5 size-4 text-ok" />}>
               {shared.record === null
-                ? 'The hosts do not store a record of this cluster yet. The next operation on the cluster writes the record.'
+                ? 'The hosts do not yet store a description of this cluster for other consoles to read. Synod writes it the next time you change the cluster.'
                 : 'This console knows about the latest change to the cluster.'}
             </Line>
           ) : (
@@ -99,7 +99,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock === null || lock.state === 'expired')
     return (
       <Line icon={<LockOpen aria-hidden className="mt-0.5 size-4 text-ok" />}>
-        No console is changing the cluster{lock === null ? '.' : `. An old lock on ${lock.host} has expired.`}
+        No console is changing the cluster
+        {lock === null ? '.' : `. An earlier operation left a lock on ${lock.host}, but the lock has expired.`}
       </Line>
     );
   const by = lock.owner === null ? 'an unknown console' : lock.owner.who;
@@ -107,8 +108,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock.state === 'foreign')
     return (
       <Line icon={<TriangleAlert aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        On {lock.host}, an unexpected file or directory is at the path that Synod uses for its operation lock. Inspect
-        that file or directory, then remove it.
+        Synod cannot change the cluster, because an unexpected file or directory on {lock.host} is in the place of
+        Synod's lock file. Inspect it, then remove it. If you attempt a change, the error message shows the path.
       </Line>
     );
   return (
@@ -116,7 +117,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
       <b className="font-semibold">
         {lock.state === 'own' ? 'This console is changing the cluster' : `${by} is changing the cluster`}
       </b>
-      {what}. The lock on {lock.host} expires in {lock.leftSeconds} s unless it is renewed.
+      {what}. A lock on {lock.host} blocks other changes, and expires in {lock.leftSeconds} s unless the operation
+      renews it.
     </Line>
   );
 }

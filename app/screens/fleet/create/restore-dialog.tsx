@@ -78,7 +78,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
             <p className="text-dim">
               In addition to the steps in the plan, Synod sends the data from{' '}
               {kind === 'moment' ? moment.replayed?.name : source.picked?.from} to each host. Synod recomputes the plan
-              when the restore starts.
+              when the restore starts, so the steps may differ if a host has changed.
             </p>
           </>
         ),

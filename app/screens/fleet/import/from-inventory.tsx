@@ -114,7 +114,7 @@ function Relabel({ offered }: { offered: readonly InventoryHost[] }) {
   return (
     <>
       <p className="flex items-center justify-between gap-3 text-dim">
-        The labels of {plural(changes.length, 'host')} differ between the inventory and the fleet.
+        The labels of {plural(changes.length, 'host')} in Synod differ from the labels in the inventory.
         <Button needsEngine size="sm" disabled={relabel.isPending} onClick={() => relabel.mutate()}>
           Use inventory labels
         </Button>

@@ -22,7 +22,12 @@ const BRANCH =
 export function Storage({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
   const section = devices ? { found: devices, unknown: null } : null;
   return (
-    <SectionCard title="Storage devices" section={section} at={devicesAtUnixMs ?? null} none="This host has no node.">
+    <SectionCard
+      title="Storage devices"
+      section={section}
+      at={devicesAtUnixMs ?? null}
+      none="Storage devices are shown only for hosts that have a node."
+    >
       <div className="grid gap-3" data-testid="storage-chain">
         {devices?.map(({ dataDir, layers }) => (
           <section key={dataDir} aria-label={dataDir}>

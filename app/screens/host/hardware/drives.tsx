@@ -80,10 +80,10 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
         >
           <p>
-            Synod detects hardware changes by comparing the current values with a baseline. Accepting overwrites that
-            baseline with the current values, both in this console and on the host's nodes. Alerts about reduced speeds
-            and about missing drives, storage paths and network links are then resolved. Existing defects remain listed
-            under Findings.
+            Synod detects hardware changes by comparing the current values with values that it saved earlier. If you
+            accept, the current values replace the saved values, both in this console and on the host's nodes. Alerts
+            about reduced speeds and about missing drives, storage paths and network links are then resolved. Existing
+            defects remain listed under Findings.
           </p>
         </ChangeDialog>
       )}

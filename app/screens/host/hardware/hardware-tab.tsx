@@ -99,7 +99,7 @@ function NodeWatches({ details: { watches } }: { details: HostHealth }) {
 
 function Raids({ section, at }: { section: Hardware['raids'] | null; at: number | null }) {
   return (
-    <SectionCard title="Software arrays (md)" section={section} at={at} none="This host has no software arrays.">
+    <SectionCard title="Software arrays (md)" section={section} at={at} none="This host has no software RAID arrays.">
       <ul className="grid gap-2">
         {section?.found.map((raid) => (
           <li key={raid.name} className="flex gap-2">

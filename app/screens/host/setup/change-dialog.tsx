@@ -43,7 +43,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
           accept: [
             stopsWrites && {
               label: ACCEPT_OUTAGE,
-              hint: 'While a node restarts, there are not enough voters for a quorum.',
+              hint: 'This change restarts nodes. During each restart, the cluster has too few voters to accept writes.',
             },
           ],
           ...(stopsWrites && { verb: 'Change and stop writes', look: 'dangerSolid' }),
@@ -56,7 +56,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
-        hint="Needed only if Synod does not know the host key yet, for example when you connect by a new route."
+        hint="Needed only if Synod does not yet know the host key that it receives with the new settings."
         value={fingerprint}
         onChange={(event) => setFingerprint(event.target.value.trim())}
       />

@@ -42,7 +42,10 @@ function linesOf(hostId: string, facts: NonNullable<HostView['facts']>): readonl
     ['processor', `${facts.architecture}${cpuCount === null ? '' : `, ${plural(cpuCount, 'core')}`}`],
     ['memory', memoryBytes === null ? null : formatBytes(memoryBytes)],
     ['home', `${facts.home}${homeFreeBytes === null ? '' : `, ${formatBytes(homeFreeBytes)} free`}`],
-    ['services', facts.serviceManager === 'systemd' ? 'systemd' : "none; Synod's supervisor keeps nodes running"],
+    [
+      'services',
+      facts.serviceManager === 'systemd' ? 'systemd' : 'no service manager; Synod restarts crashed nodes itself',
+    ],
     ['privileges', facts.privilege],
     ['libc', facts.libc],
     ['machine id', facts.machineId],

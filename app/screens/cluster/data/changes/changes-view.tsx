@@ -161,7 +161,7 @@ function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
   return [
     pages.every(({ changes }) => changes.length === 0) && none,
     pages.some(({ hasUnrecorded }) => hasUnrecorded) &&
-      'Some changes are not shown because their time and author were not recorded.',
+      'Changes with no recorded time or author are hidden. To see them, clear the filters.',
   ]
     .filter(Boolean)
     .join(' ');
@@ -175,9 +175,9 @@ function NotRecording({ cluster }: { cluster: ClusterView }) {
     <div className="flex items-center gap-2 border-b border-line bg-accentwash px-3.5 py-2" data-testid="not-recording">
       <Info aria-hidden className="size-4 shrink-0 text-accent" />
       <p className="min-w-0 flex-1">
-        {cluster.name} does not record the time and author of changes. Changes can still be listed and undone.{' '}
+        {cluster.name} does not record the time and author of changes. However, you can still list and undo changes.{' '}
         {isPending
-          ? 'The setting “Record changes” has not been applied yet.'
+          ? '“Record changes” is turned on, but takes effect only when you apply it to the nodes.'
           : 'To record the time and author, turn on “Record changes”.'}
       </p>
       <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'settings', clusterId)}>

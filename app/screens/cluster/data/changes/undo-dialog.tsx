@@ -68,7 +68,7 @@ export function UndoDialog(props: {
       onClose={props.onClose}
       title={form === null ? 'Undo' : 'Undo the changes since a time'}
       verb="Undo"
-      note="The changes are undone with new writes, which you can also undo. Writes made after this preview are kept."
+      note="The changes are undone with new writes, which you can also undo. If a key changes after this preview, the undo skips it."
       testId="undo-run"
       asksWhy
       order={question && { clusterId, ...question, seen, archive }}
@@ -149,7 +149,7 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
       )}
       {same > 0 && (
         <p className="text-dim">
-          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} already in the earlier state.
+          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} already in the earlier state and will be skipped.
         </p>
       )}
       {plan.total + same + keysLeft(tallies) === 0 && <p className="text-dim">No matching key was changed.</p>}

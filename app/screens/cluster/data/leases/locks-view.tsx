@@ -24,7 +24,7 @@ const words = {
   label: 'Locks and elections',
   filter: 'Filter by name',
   nothing:
-    'No client holds a lock or leads an election. Synod recognises locks and elections by their keys: etcd clients end these keys with the lease ID.',
+    'No client holds a lock or leads an election. Synod finds locks and elections by looking for keys that end in their lease ID, which is how etcd clients name them.',
   count: (total: number) => (total === 1 ? '1 lock or election' : `${formatCount(total)} locks and elections`),
 };
 const icons = { lock: Lock, election: Crown };
