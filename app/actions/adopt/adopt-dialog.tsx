@@ -65,8 +65,8 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The CA key is not on this console, so you cannot change settings or members, or issue certificates. Export the
-          key from a console that has it, and import it here.
+          The CA key is not on this console, so you cannot reconfigure, upgrade, restore or recover the cluster, or
+          issue certificates. Export the key from a console that has it, and import it here.
         </p>
       )}
     </div>
@@ -186,7 +186,7 @@ function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="CA key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: until you import the key, you cannot change settings or members, or issue certificates'}
+            : 'not on this console: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

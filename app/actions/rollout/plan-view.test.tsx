@@ -16,7 +16,7 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
   };
   const html = renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />);
   expect(html).toContain('is in the menu under');
-  expect(html).not.toContain('The plan is');
+  expect(html).not.toContain('To review and apply the planned changes');
 });
 
 it.each([[[]], [['A port is in use.']]])(

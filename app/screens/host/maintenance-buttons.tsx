@@ -86,8 +86,8 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       run={(order) => calls.maintenance.exit.call(order)}
     >
       <p>
-        Synod waits up to a minute for the host's nodes to catch up, and then ends the maintenance. After that, another
-        host can enter maintenance.
+        Synod waits up to a minute for the host's nodes to catch up, and ends the maintenance only if they do. Another
+        host can then enter maintenance.
       </p>
       <CheckField
         label="Force maintenance to end"

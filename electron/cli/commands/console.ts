@@ -61,7 +61,7 @@ export const consoleCommands = [
     run: printLab,
   }),
   command('lab down', {
-    about: 'delete the test hosts that "lab up" created, with all their nodes and data',
+    about: 'delete the test hosts on this computer, with all their nodes and data',
     options: { ...yesOption, '--confirm <word>': 'skip the confirmation prompt; the value must be "lab"' },
     engine: 'anew',
     prepare: (given) => refuseOtherName(given, 'lab'),

@@ -58,7 +58,8 @@ export const memberCommands = [
     options: {
       ...newNodeOptions,
       '--standard-data-dir': {
-        about: 'use the default data directory (see --data-dir) instead of reusing the directory of the old node',
+        about:
+          "when replacing a node on the same host, use the default data directory (see --data-dir) instead of the old node's",
         conflicts: ['dataDir'],
       },
     },

@@ -38,7 +38,7 @@ const restoreOptions = {
   ...asNewOptions,
   ...momentOptions,
   '--bump-revision <number>': {
-    about: 'amount to add to the revision of the restored data, so that clients do not see the revision go backwards',
+    about: 'amount to add to the highest known revision, so that clients do not see the revision go backwards',
     default: String(USUAL_REVISION_BUMP),
   },
   ...sourceOptions,
@@ -175,7 +175,7 @@ older data; restore a backup afterwards. If a node is still running after its fi
 Synod tries to save the data from that node's memory. If saving fails, --accept-loss lets the
 recovery continue without that data.
 
-If a lost host comes back before the recovered cluster has accepted a write, Synod cancels the
+If a lost host comes back during the recovery, before any new write is accepted, Synod cancels the
 recovery, and the nodes return to their previous data. If the command is interrupted, run it again
 to continue, or run "cluster abandon" to cancel the recovery.
 Exit code 2 means that you did not confirm, so nothing was changed.`,

@@ -86,7 +86,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
             {plan.leased > 0 && (
               <CheckField
                 label={`Also import ${plural(plan.leased, 'key')} that had a lease`}
-                hint="These keys are created without a lease, so they never expire. An imported lock would be held forever."
+                hint="New keys are created without a lease, so they never expire. An imported lock would be held forever."
                 checked={withLeased}
                 onChange={setWithLeased}
               />
