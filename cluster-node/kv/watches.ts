@@ -37,6 +37,7 @@ export interface WatchParts {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly later: (delayMs: number, run: () => void) => void;
+  readonly onAdded?: () => void;
 }
 
 interface Registration extends TextRange {
@@ -89,6 +90,7 @@ export class Watches {
 
   /** `from`: the first revision to deliver, in the past or in the future. Delivery may begin before this returns. */
   add(watcher: Watcher, from: number): void {
+    this.#parts.onAdded?.();
     this.onApplied();
     const { key, rangeEnd } = watcher.range;
     const text = keyText(key);

@@ -208,6 +208,8 @@ export class PaxosCore {
       case 'health':
         this.#health.own = input.health;
         return;
+      case 'localReaders':
+        return this.#peers.setLocalReaders(input.member, input.hasLocalReaders);
       case 'reconfigure':
         return this.#proposer.onReconfigureAsked(input.change);
       case 'snapshotInstalled':
@@ -255,6 +257,7 @@ export class PaxosCore {
   #onLink(member: MemberSlot, up: boolean): void {
     const peer = this.#peers.get(member);
     if (peer !== undefined && !up) this.#election.onLinkDown(peer);
+    this.#peers.setLocalReaders(member, true);
     this.#pulse.wake();
   }
 
@@ -296,10 +299,7 @@ export class PaxosCore {
     if (next !== null) this.#enter(next, entry.slot);
   }
 
-  /**
-   * `configuration` is in force from the slot after `slot` on; `settle` ends a leadership or candidacy of the previous
-   * one.
-   */
+  /** `configuration` is in force after `slot`; `settle` ends a leadership or candidacy of the previous one. */
   #enter(configuration: Configuration, slot: Slot): void {
     this.#membership.enter(configuration);
     this.#peers.onConfiguration();

@@ -120,6 +120,8 @@ export type Input =
     }
   /** A `fetchSnapshot` effect failed; the core retries, possibly with another peer. */
   | { readonly kind: 'snapshotFailed'; readonly slot: Slot }
+  /** Whether the member has watchers or serializable reads. It affects only how soon the member is told of decisions. */
+  | { readonly kind: 'localReaders'; readonly member: MemberSlot; readonly hasLocalReaders: boolean }
   /** This node's own health measurements; sent once a second or when they change significantly. */
   | { readonly kind: 'health'; readonly health: NodeHealth };
 

@@ -200,12 +200,11 @@ export class Leadership {
   }
 
   /**
-   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch. If nothing is
-   * left to decide, all are told at once, because their watchers wait. Otherwise only those with waiting requests are,
-   * and the others by the next decision or by `onTick`.
+   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch, or else by `onTick`.
+   * Followers with waiting requests are told at once, and so are those with local readers if nothing is left to decide.
    */
   count(): void {
-    const { log, learner, out, membership } = this.#parts;
+    const { log, learner, out, membership, peers } = this.#parts;
     const chosenUpTo = this.#quorums.phase2UpTo((member) => this.durableUpTo(member));
     const before = log.decidedUpTo;
     if (chosenUpTo > before) {
@@ -213,15 +212,19 @@ export class Leadership {
       learner.decideUpTo(Math.min(chosenUpTo, this.#proposedUpTo));
     }
     if (this.flush() || chosenUpTo <= before) return;
-    this.#owesNotice = true;
-    if (this.isPaused || this.#isStopped || this.undecidedSlots === 0) return this.sendNotice();
-    for (const [member, { awaitsUpTo }] of this.#followers) if (awaitsUpTo > before) this.sendNotice(member);
+    if (this.isPaused || this.#isStopped) return this.sendNotice();
+    const isIdle = this.undecidedSlots === 0;
+    this.#owesNotice = !isIdle;
+    for (const [member, { awaitsUpTo }] of this.#followers) {
+      if (awaitsUpTo > before || (isIdle && peers.get(member)?.hasLocalReaders)) this.sendNotice(member);
+      else this.#owesNotice = true;
+    }
   }
 
   /** Most batches are decided within one tick interval, and a tick in that time would only delay them. */
   get restsUntilMs(): number {
-    if (this.#owesNotice) return Number.NEGATIVE_INFINITY;
-    if (this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
+    if (this.#owesNotice && this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
+    if (!this.#owesNotice && this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
     return this.#batchSentAtMs + this.#parts.options.heartbeatMs / TICKS_PER_HEARTBEAT;
   }
 

@@ -32,6 +32,8 @@ export interface Peer {
   repliedSequence: number;
   repliedUnder: Ballot;
   health: NodeHealth;
+  /** True unless it has reported that it has no watchers and no serializable reads. */
+  hasLocalReaders: boolean;
   /** As the peer claims; not verified. */
   decidedUpTo: Slot;
   believedLeader: MemberSlot;
@@ -84,6 +86,11 @@ export class Peers {
 
   get(member: MemberSlot): Peer | undefined {
     return this.#byMember.get(member);
+  }
+
+  setLocalReaders(member: MemberSlot, hasLocalReaders: boolean): void {
+    const peer = this.get(member);
+    if (peer !== undefined) peer.hasLocalReaders = hasLocalReaders;
   }
 
   isStranger(peer: Peer): boolean {
@@ -246,6 +253,7 @@ function unheard(member: MemberSlot): Peer {
     repliedSequence: 0,
     repliedUnder: 0,
     health: { syncMs: 0, loopLagMs: 0, isDiskFull: false },
+    hasLocalReaders: true,
     decidedUpTo: 0,
     believedLeader: 0,
     leaderBallot: 0,

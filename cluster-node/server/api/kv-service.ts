@@ -66,6 +66,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
       const answer = makeAnswer();
       return answer instanceof Promise ? answer.then(observed) : observed(answer);
     };
+    if (serializable) port.onLocalRead();
     return serializable ? answerNow() : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, explain);
   }
 

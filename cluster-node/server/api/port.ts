@@ -104,6 +104,8 @@ export interface NodePort {
   propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
+  /** A client reads without that barrier, so this node should learn of decisions without delay. */
+  onLocalRead(): void;
   status(): {
     readonly believedLeader: MemberSlot;
     readonly decidedUpTo: Slot;

@@ -3,6 +3,7 @@ import { type NodePort, NodeUnavailableError, type Requester, type SnapshotSourc
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { encodeCommand, type Operation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
@@ -24,6 +25,7 @@ import { AutoCompactor } from './auto-compactor.ts';
 import { CaughtUpWatch } from './caught-up.ts';
 import { GrantorExchange } from './grantor-exchange.ts';
 import { LeaseWarden } from './lease-warden.ts';
+import { LocalReaders } from './local-readers.ts';
 import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
 import { ThreadedPasswords } from './passwords.ts';
 import type { PendingCalls } from './pending.ts';
@@ -88,6 +90,10 @@ export class ClientPort implements NodePort {
   readonly #parts: ClientPortParts;
   readonly #caughtUp: CaughtUpWatch;
   readonly #compactor: AutoCompactor | undefined;
+  readonly #localReaders = new LocalReaders({
+    hasWatchers: () => this.watches.size > 0,
+    report: (hasLocalReaders) => this.#tellPeers({ hasLocalReaders }),
+  });
   readonly #leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
 
   constructor(parts: ClientPortParts) {
@@ -95,10 +101,7 @@ export class ClientPort implements NodePort {
     this.leases = new LeaseWarden(this, {
       ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
       leads: this.#leads,
-      tellPeers: (leaseAges) => {
-        for (const member of parts.membership.slots)
-          if (member !== parts.self.memberSlot) parts.links.sendCall(member, { leaseAges });
-      },
+      tellPeers: (leaseAges) => this.#tellPeers({ leaseAges }),
     });
     this.stamper = new Stamper(this, {
       isWanted: parts.config.recordChanges ?? false,
@@ -118,6 +121,7 @@ export class ClientPort implements NodePort {
     this.watches = new Watches({
       history: () => this.machine.history,
       nowMs: () => performance.now(),
+      onAdded: () => this.onLocalRead(),
       later: (delayMs, run) => void (delayMs < 1 ? setImmediate(run) : setTimeout(run, delayMs)),
     });
   }
@@ -137,6 +141,7 @@ export class ClientPort implements NodePort {
     this.grantors.tick(nowMs);
     this.#compactor?.tick(nowMs, this.#leads);
     this.#caughtUp.tick();
+    this.#localReaders.tick(nowMs);
     const { alarms } = this.#parts;
     if (this.machine.admin.alarms.length === 0)
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
@@ -268,6 +273,10 @@ export class ClientPort implements NodePort {
     return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
   }
 
+  onLocalRead(): void {
+    this.#localReaders.onRead();
+  }
+
   status() {
     const { believedLeader, decidedUpTo, appliedUpTo } = this.#parts.loop.status();
     return { believedLeader, decidedUpTo, appliedUpTo };
@@ -335,6 +344,11 @@ export class ClientPort implements NodePort {
     const { pending, logDisk, loop } = this.#parts;
     const isBusy = pending.size >= MAX_PENDING_CALLS || logDisk.isBacklogged || loop.isBacklogged;
     return isBusy && !isRenewal ? new NodeUnavailableError('busy', false) : null;
+  }
+
+  #tellPeers(call: MemberCall): void {
+    const { membership, self, links } = this.#parts;
+    for (const member of membership.slots) if (member !== self.memberSlot) links.sendCall(member, call);
   }
 
   #isMember(): boolean {

@@ -58,7 +58,7 @@ export interface PeerLinksParts {
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: Input) => void;
-  readonly onMemberCall: (from: MemberSlot, call: Exclude<MemberCall, { log: unknown }>) => void;
+  readonly onMemberCall: (from: MemberSlot, call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>) => void;
   readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;
@@ -107,6 +107,7 @@ export class PeerLinks {
         if (!membership.slots.includes(from)) return;
         if (call === null) void parts.revocations.hear(frame);
         else if ('alerts' in call) parts.onGossip(from, call.alerts);
+        else if ('hasLocalReaders' in call) submit({ kind: 'localReaders', member: from, ...call });
         else if ('leaseAges' in call)
           // A node with another log means other renewals by the same slots.
           parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });

@@ -44,19 +44,21 @@ const memberCallSchema = z.union([
       .min(0)
       .max(2 ** 47),
   }),
-  changeCallSchema,
-  siteCallSchema,
+  ...changeCallSchema.options,
+  ...siteCallSchema.options,
   z.object({ shipping: shipperStateSchema }),
   z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
   z.object({ sharing: sharingReportSchema }),
+  z.object({ hasLocalReaders: z.boolean() }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
 /** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
 const gossipSchema = z.object({ alerts: z.string() });
 export type Gossip = z.infer<typeof gossipSchema>;
-const frameSchema = z.union([memberCallSchema, gossipSchema]);
+/** A call is recognized by its field names, because a union would build an error for each schema that does not match. */
+const forms = [...memberCallSchema.options, gossipSchema].map((schema) => ({ schema, fields: Object.keys(schema.shape) }));
 
 /** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
 export interface MemberCallFrame {
@@ -67,7 +69,9 @@ export interface MemberCallFrame {
 /** null: the frame holds no call. */
 export function memberCallIn({ json }: MemberCallFrame): MemberCall | Gossip | null {
   try {
-    return frameSchema.parse(JSON.parse(json));
+    const call: unknown = JSON.parse(json);
+    if (typeof call !== 'object' || call === null) return null;
+    return forms.find(({ fields }) => fields.every((field) => field in call))?.schema.parse(call) ?? null;
   } catch {
     return null;
   }

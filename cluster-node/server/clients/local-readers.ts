@@ -1,0 +1,46 @@
+/**
+ * Reports to the peers whether this node has watchers or serializable reads. If it has, the leader notifies it of each
+ * decision immediately. Otherwise the leader saves that message, and the decision arrives with the next write or tick.
+ */
+
+/** How long a read counts. This also limits how often the report changes. */
+const READ_COUNTS_MS = 5000;
+/** Reports can be lost, and a peer forgets them when it reconnects. */
+const REPEAT_MS = 2000;
+
+interface Parts {
+  readonly hasWatchers: () => boolean;
+  readonly report: (hasLocalReaders: boolean) => void;
+}
+
+export class LocalReaders {
+  readonly #parts: Parts;
+  #hasNewRead = false;
+  #isReported = false;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Call this for a serializable read or a new watcher. */
+  onRead(): void {
+    this.#hasNewRead = true;
+    if (!this.#isReported) this.#report(true);
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  tick(nowMs: number): void {
+    if (nowMs < this.#dueAtMs) return;
+    this.#dueAtMs = nowMs + REPEAT_MS;
+    if (this.#hasNewRead || this.#parts.hasWatchers()) this.#readAtMs = nowMs;
+    this.#hasNewRead = false;
+    this.#report(nowMs - this.#readAtMs < READ_COUNTS_MS);
+  }
+
+  #report(hasLocalReaders: boolean): void {
+    this.#isReported = hasLocalReaders;
+    this.#parts.report(hasLocalReaders);
+  }
+}
