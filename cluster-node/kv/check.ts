@@ -14,6 +14,7 @@ import {
 import type { Operation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import { hasOverlaps } from './overlaps.ts';
+import { isConditionalPut } from './transaction.ts';
 
 /** Levels of operations in a transaction, however many operations are allowed. */
 export const MAX_TXN_LEVELS = 128;
@@ -54,7 +55,7 @@ export function checkOperation(operation: Operation): EtcdError | null {
 /** `maxOps`: the limit for each list, less what the lists around it have. */
 export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null {
   const error = checkLists(request, maxOps);
-  if (error) return error;
+  if (error || isConditionalPut(request)) return error;
   if (maxOps > MAX_TXN_LEVELS && levelsOf(request) > MAX_TXN_LEVELS) return etcdErrors.tooManyOps;
   return hasOverlaps(request) ? etcdErrors.duplicateKey : null;
 }
@@ -62,7 +63,7 @@ export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null 
 /** Whether nodes of earlier releases cannot execute an operation that has passed its check. */
 export function isLarge(operation: Operation, requestBytes: number): boolean {
   if (requestBytes > DEFAULT_REQUEST_BYTES) return true;
-  if (operation.kind !== 'txn') return false;
+  if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return false;
   return checkLists(operation.request, DEFAULT_TXN_OPS) !== null || levelsOf(operation.request) > EARLIER_TXN_LEVELS;
 }
 
@@ -84,8 +85,12 @@ function checkLists(request: TxnRequest, opsLeft: number): EtcdError | null {
   const ops = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (ops > opsLeft) return etcdErrors.tooManyOps;
   if (request.compare.some((compare) => compare.key.length === 0)) return etcdErrors.emptyKey;
-  for (const op of [...request.success, ...request.failure]) {
-    const error = checkOp(op, opsLeft - ops);
+  return checkOps(request.success, opsLeft - ops) ?? checkOps(request.failure, opsLeft - ops);
+}
+
+function checkOps(ops: readonly RequestOp[], opsLeft: number): EtcdError | null {
+  for (const op of ops) {
+    const error = checkOp(op, opsLeft);
     if (error) return error;
   }
   return null;

@@ -23,7 +23,7 @@ import { type Admit, revisionHeader } from './range.ts';
 import type { StoredStamp } from './stamps.ts';
 import type { Steps } from './steps.ts';
 import type { Store } from './store.ts';
-import { deleteRange, deletionBytes, put, putError, transact } from './transaction.ts';
+import { deleteRange, deletionBytes, put, putError, transact, tryConditionalPut } from './transaction.ts';
 
 /** The result of one operation. Headers carry the revision only; the API fills in the rest. */
 export type OperationResult =
@@ -70,8 +70,10 @@ export function execute(operation: Operation, entry: Entry): OperationResult | S
     }
     case 'deleteRange':
       return deleteKeys(store, operation.request);
-    case 'txn':
-      return runTransaction(store, operation.request);
+    case 'txn': {
+      const response = tryConditionalPut(store, operation.request);
+      return response === null ? runTransaction(store, operation.request) : { kind: 'txn', response };
+    }
     case 'compact':
       return compact(store, operation.request);
     case 'leaseGrant':

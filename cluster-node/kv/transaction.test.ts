@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { Compare, RangeRequest, type RequestOp, type TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { KeyValueMachine } from './machine.ts';
-import { batch, bytes, op, run, span, txnOf } from './machine-under-test.ts';
-import { hasPut, isReadOnly, isSerializable, responseBytes } from './transaction.ts';
+import { batch, bytes, op, run, span, times, txnOf } from './machine-under-test.ts';
+import { hasPut, isConditionalPut, isReadOnly, isSerializable, responseBytes } from './transaction.ts';
 
 const range = (serializable: boolean): RequestOp => ({
   request: { $case: 'requestRange', value: { ...RangeRequest.decode(new Uint8Array(0)), serializable } },
@@ -45,4 +45,43 @@ it.for<[object, boolean]>([
 ])('an unknown operator holds, and an unknown target compares as equal: %j', ([unknown, succeeded]) => {
   const request = txnOf({ compare: [Compare.create({ ...span('a'), ...unknown })] });
   expect(run(new KeyValueMachine(), { kind: 'txn', request })).toMatchObject({ response: { succeeded } });
+});
+
+const operands: Compare['targetUnion'][] = [
+  { $case: 'version', value: 1n },
+  { $case: 'createRevision', value: 0n },
+  { $case: 'modRevision', value: 2n },
+  { $case: 'value', value: bytes('') },
+  { $case: 'lease', value: 7n },
+];
+
+it.for(['existing', 'deleted', 'missing'])('a conditional put acts like a general transaction (%s key)', (key) => {
+  const outcomeOf = (request: TxnRequest) => {
+    const machine = new KeyValueMachine();
+    run(machine, { kind: 'leaseGrant', request: { ID: 7n, TTL: 60n } });
+    run(machine, batch([op.put('existing', { lease: 7n }), op.put('deleted')]));
+    run(machine, batch([op.delete(span('deleted'))]));
+    return [run(machine, { kind: 'txn', request }), machine.revision, machine.checksum];
+  };
+  const compares = operands.flatMap((targetUnion, target) =>
+    times(4, (result) => ({ ...span(key), target, result, targetUnion }) as Compare),
+  );
+  for (const compare of compares)
+    for (const options of [{}, { lease: 7n }, { lease: 8n }, { prevKv: true }, { ignoreValue: true }]) {
+      const request = { compare: [compare], success: [op.put(key, options)], failure: [op.range(span(key))] };
+      const general = { ...request, compare: [compare, compare] };
+      expect([request, general].map(isConditionalPut)).toEqual([true, false]);
+      expect(outcomeOf(request)).toEqual(outcomeOf(general));
+    }
+});
+
+it.for<[string, Partial<TxnRequest>]>([
+  ['compares a range', { compare: [Compare.create(span('a', 'z'))] }],
+  ['puts twice', { success: [op.put('a'), op.put('a')] }],
+  ['reads a range', { failure: [op.range(span('a', 'z'))] }],
+  ['is nested', { failure: [op.txn({})] }],
+])('a transaction that %s is not a conditional put', ([, parts]) => {
+  expect(isConditionalPut(txnOf({ compare: [Compare.create(span('a'))], success: [op.put('a')], ...parts }))).toBe(
+    false,
+  );
 });

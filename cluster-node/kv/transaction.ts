@@ -46,17 +46,46 @@ export interface Path {
 const nothing = new Uint8Array(0);
 const everyKey = RangeRequest.create();
 
-export function isReadOnly(request: TxnRequest): boolean {
-  return [...request.success, ...request.failure].every(
-    ({ request: op }) => op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnly(op.value)),
-  );
+export function isReadOnly({ success, failure }: TxnRequest): boolean {
+  return success.every(onlyReads) && failure.every(onlyReads);
+}
+
+function onlyReads({ request: op }: RequestOp): boolean {
+  return op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnly(op.value));
 }
 
 /** Whether it may put anything, in whichever branch. */
-export function hasPut(request: TxnRequest): boolean {
-  return [...request.success, ...request.failure].some(
-    ({ request: op }) => op?.$case === 'requestPut' || (op?.$case === 'requestTxn' && hasPut(op.value)),
-  );
+export function hasPut({ success, failure }: TxnRequest): boolean {
+  return success.some(mayPut) || failure.some(mayPut);
+}
+
+function mayPut({ request: op }: RequestOp): boolean {
+  return op?.$case === 'requestPut' || (op?.$case === 'requestTxn' && hasPut(op.value));
+}
+
+/**
+ * Whether it compares one key, puts one key if that succeeds, and otherwise reads at most one key. Kubernetes creates and
+ * updates objects in this way. Such a transaction cannot be long or change a key twice, so it needs few checks.
+ */
+export function isConditionalPut({ compare, success, failure }: TxnRequest): boolean {
+  if (compare.length !== 1 || success.length !== 1 || failure.length > 1) return false;
+  if (compare[0]?.rangeEnd.length !== 0 || success[0]?.request?.$case !== 'requestPut') return false;
+  return failure.every(({ request: op }) => op?.$case === 'requestRange' && !isScan(op));
+}
+
+/**
+ * The result of `transact` for a conditional put that succeeds, without the cost of steps. In every other case it changes
+ * nothing and returns null.
+ */
+export function tryConditionalPut(store: Store, request: TxnRequest): TxnResponse | null {
+  if (!isConditionalPut(request)) return null;
+  const compare = request.compare[0] as Compare;
+  const op = request.success[0]?.request;
+  if (op?.$case !== 'requestPut' || op.value.prevKv || compare.target === Target.VALUE) return null;
+  const order = comparatorOf(store.versions, compare)(store.latest(compare.key));
+  if (!satisfies(compare.result, order) || putError(store, op.value) !== null) return null;
+  const value = put(store, op.value);
+  return { header: value.header, succeeded: true, responses: [{ response: { $case: 'responsePut', value } }] };
 }
 
 /**

@@ -64,6 +64,27 @@ describe('a leader decides a slot', () => {
     expect(node.run(10).sent('accept')).toEqual([]);
   });
 
+  it('but tells a follower without local readers at the next tick, unless its request waits or it reconnects', () => {
+    const node = new LoneCore().lead();
+    const notified = (slot: number) => {
+      node.sync();
+      return node
+        .accepted(2, slot)
+        .sent('accept')
+        .map(({ to }) => to);
+    };
+    node.give({ kind: 'localReaders', member: 3, hasLocalReaders: false });
+    node.propose(1);
+    expect(notified(1)).toEqual([2]);
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 10);
+    expect(node.run(10).sent('accept', 3)).toMatchObject([{ decidedUpTo: 1 }]);
+    node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
+    expect(notified(2)).toEqual([2, 3]);
+    node.give({ kind: 'link', member: 3, up: true });
+    node.propose(2);
+    expect(notified(3)).toEqual([2, 3]);
+  });
+
   it('and otherwise tells the origin at once, the others with the next tick', () => {
     const node = new LoneCore().lead();
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });

@@ -22,11 +22,16 @@ export function unary<Request, Response>(
   answer: (request: Request, call: Call & { readonly requestBytes: number }) => Response | Promise<Response>,
 ): UnaryMethod {
   const encode = (response: Response) => encodeMessage(codecs.response, response);
-  return (bytes, { timeoutMs, keepAnswer, caller, counted }) => {
+  return (bytes, call) => {
     const request = decodeRequest(codecs.request, bytes);
-    const response = answer(request, { timeoutMs, keepAnswer, caller, counted, requestBytes: bytes.length });
+    const response = answer(request, withRequestBytes(call, bytes.length));
     return response instanceof Promise ? response.then(encode) : encode(response);
   };
+}
+
+/** Names the fields, because V8 adds a field to a spread object on a slow path. */
+export function withRequestBytes({ timeoutMs, keepAnswer, caller, counted }: Call, requestBytes: number) {
+  return { timeoutMs, keepAnswer, caller, counted, requestBytes };
 }
 
 export function decodeRequest<Request>(codec: Decoder<Request>, bytes: Uint8Array): Request {

@@ -11,7 +11,7 @@ import type { OperationResult } from '../../kv/execute.ts';
 import { decodePut } from '../../kv/put-request.ts';
 import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../../kv/transaction.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
+import { decodeRequest, explain, fail, Headers, unary, withRequestBytes } from './calls.ts';
 import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
@@ -86,7 +86,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     about(call, firstKeyOf(request));
     call.counted.isWrite = !isReadOnly(request);
     if (call.counted.isWrite) {
-      const changed = change({ kind: 'txn', request }, { ...call, requestBytes: bytes.length }, responseOf('txn'));
+      const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
       return changed.then((response) => encodeMessage(pb.TxnResponse, response));
     }
     const flaw = checkTxn(request, maxTxnOps);

@@ -5,6 +5,7 @@
 import type { Operation } from '../../kv/command.ts';
 import type { EtcdError } from '../../kv/errors.ts';
 import type { OperationResult } from '../../kv/execute.ts';
+import { isConditionalPut } from '../../kv/transaction.ts';
 import type { Caller } from './caller.ts';
 import { runSteps } from './later-steps.ts';
 import type { NodePort } from './port.ts';
@@ -17,7 +18,7 @@ export function proposePermitted(
 ): Promise<OperationResult> {
   const propose = (user: string | undefined): Promise<OperationResult> => {
     const by = { user, author: caller.author(), isPatient: caller.isPatient };
-    if (operation.kind !== 'txn') return port.propose(operation, timeoutMs, by);
+    if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return port.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
       refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
     const checked = runSteps(port.machine.checkWork(operation.request));

@@ -58,7 +58,10 @@ export interface PeerLinksParts {
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: Input) => void;
-  readonly onMemberCall: (from: MemberSlot, call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>) => void;
+  readonly onMemberCall: (
+    from: MemberSlot,
+    call: Exclude<MemberCall, { log: unknown } | { hasLocalReaders: boolean }>,
+  ) => void;
   readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;

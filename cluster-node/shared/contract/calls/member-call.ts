@@ -58,7 +58,10 @@ export type MemberCall = z.infer<typeof memberCallSchema>;
 const gossipSchema = z.object({ alerts: z.string() });
 export type Gossip = z.infer<typeof gossipSchema>;
 /** A call is recognized by its field names, because a union would build an error for each schema that does not match. */
-const forms = [...memberCallSchema.options, gossipSchema].map((schema) => ({ schema, fields: Object.keys(schema.shape) }));
+const forms = [...memberCallSchema.options, gossipSchema].map((schema) => ({
+  schema,
+  fields: Object.keys(schema.shape),
+}));
 
 /** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
 export interface MemberCallFrame {

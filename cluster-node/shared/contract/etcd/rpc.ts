@@ -10,6 +10,7 @@ import { Permission, UserAddOptions } from "./auth.ts";
 import { Event, KeyValue } from "./kv.ts";
 
 export const protobufPackage = "etcdserverpb";
+const NO_BYTES = new Uint8Array(0);
 
 export const protobufFileName = "rpc.proto";
 
@@ -1331,8 +1332,8 @@ export const ResponseHeader: MessageFns<ResponseHeader> = {
 
 function createBaseRangeRequest(): RangeRequest {
   return {
-    key: new Uint8Array(0),
-    rangeEnd: new Uint8Array(0),
+    key: NO_BYTES,
+    rangeEnd: NO_BYTES,
     limit: 0n,
     revision: 0n,
     sortOrder: 0,
@@ -1540,8 +1541,8 @@ export const RangeRequest: MessageFns<RangeRequest> = {
 
   fromJSON(object: any): RangeRequest {
     return {
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
-      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
+      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : NO_BYTES,
       limit: isSet(object.limit) ? BigInt(object.limit) : 0n,
       revision: isSet(object.revision) ? BigInt(object.revision) : 0n,
       sortOrder: isSet(object.sort_order) ? rangeRequest_SortOrderFromJSON(object.sort_order) : 0,
@@ -1605,8 +1606,8 @@ export const RangeRequest: MessageFns<RangeRequest> = {
   },
   fromPartial(object: DeepPartial<RangeRequest>): RangeRequest {
     const message = createBaseRangeRequest();
-    message.key = object.key ?? new Uint8Array(0);
-    message.rangeEnd = object.rangeEnd ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
+    message.rangeEnd = object.rangeEnd ?? NO_BYTES;
     message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : 0n;
     message.revision = (object.revision !== undefined && object.revision !== null) ? BigInt(object.revision) : 0n;
     message.sortOrder = object.sortOrder ?? 0;
@@ -1754,8 +1755,8 @@ export const RangeResponse: MessageFns<RangeResponse> = {
 
 function createBasePutRequest(): PutRequest {
   return {
-    key: new Uint8Array(0),
-    value: new Uint8Array(0),
+    key: NO_BYTES,
+    value: NO_BYTES,
     lease: 0n,
     prevKv: false,
     ignoreValue: false,
@@ -1864,8 +1865,8 @@ export const PutRequest: MessageFns<PutRequest> = {
 
   fromJSON(object: any): PutRequest {
     return {
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
-      value: isSet(object.value) ? bytesFromBase64(object.value) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
+      value: isSet(object.value) ? bytesFromBase64(object.value) : NO_BYTES,
       lease: isSet(object.lease) ? BigInt(object.lease) : 0n,
       prevKv: isSet(object.prev_kv) ? globalThis.Boolean(object.prev_kv) : false,
       ignoreValue: isSet(object.ignore_value) ? globalThis.Boolean(object.ignore_value) : false,
@@ -1901,8 +1902,8 @@ export const PutRequest: MessageFns<PutRequest> = {
   },
   fromPartial(object: DeepPartial<PutRequest>): PutRequest {
     const message = createBasePutRequest();
-    message.key = object.key ?? new Uint8Array(0);
-    message.value = object.value ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
+    message.value = object.value ?? NO_BYTES;
     message.lease = (object.lease !== undefined && object.lease !== null) ? BigInt(object.lease) : 0n;
     message.prevKv = object.prevKv ?? false;
     message.ignoreValue = object.ignoreValue ?? false;
@@ -2001,7 +2002,7 @@ export const PutResponse: MessageFns<PutResponse> = {
 };
 
 function createBaseDeleteRangeRequest(): DeleteRangeRequest {
-  return { key: new Uint8Array(0), rangeEnd: new Uint8Array(0), prevKv: false };
+  return { key: NO_BYTES, rangeEnd: NO_BYTES, prevKv: false };
 }
 
 export const DeleteRangeRequest: MessageFns<DeleteRangeRequest> = {
@@ -2069,8 +2070,8 @@ export const DeleteRangeRequest: MessageFns<DeleteRangeRequest> = {
 
   fromJSON(object: any): DeleteRangeRequest {
     return {
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
-      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
+      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : NO_BYTES,
       prevKv: isSet(object.prev_kv) ? globalThis.Boolean(object.prev_kv) : false,
     };
   },
@@ -2094,8 +2095,8 @@ export const DeleteRangeRequest: MessageFns<DeleteRangeRequest> = {
   },
   fromPartial(object: DeepPartial<DeleteRangeRequest>): DeleteRangeRequest {
     const message = createBaseDeleteRangeRequest();
-    message.key = object.key ?? new Uint8Array(0);
-    message.rangeEnd = object.rangeEnd ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
+    message.rangeEnd = object.rangeEnd ?? NO_BYTES;
     message.prevKv = object.prevKv ?? false;
     return message;
   },
@@ -2506,7 +2507,7 @@ export const ResponseOp: MessageFns<ResponseOp> = {
 };
 
 function createBaseCompare(): Compare {
-  return { result: 0, target: 0, key: new Uint8Array(0), targetUnion: undefined, rangeEnd: new Uint8Array(0) };
+  return { result: 0, target: 0, key: NO_BYTES, targetUnion: undefined, rangeEnd: NO_BYTES };
 }
 
 export const Compare: MessageFns<Compare> = {
@@ -2656,7 +2657,7 @@ export const Compare: MessageFns<Compare> = {
     return {
       result: isSet(object.result) ? compare_CompareResultFromJSON(object.result) : 0,
       target: isSet(object.target) ? compare_CompareTargetFromJSON(object.target) : 0,
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
       targetUnion: isSet(object.version)
         ? { $case: "version", value: BigInt(object.version) }
         : isSet(object.create_revision)
@@ -2668,7 +2669,7 @@ export const Compare: MessageFns<Compare> = {
         : isSet(object.lease)
         ? { $case: "lease", value: BigInt(object.lease) }
         : undefined,
-      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : new Uint8Array(0),
+      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : NO_BYTES,
     };
   },
 
@@ -2707,7 +2708,7 @@ export const Compare: MessageFns<Compare> = {
     const message = createBaseCompare();
     message.result = object.result ?? 0;
     message.target = object.target ?? 0;
-    message.key = object.key ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
     switch (object.targetUnion?.$case) {
       case "version": {
         if (object.targetUnion?.value !== undefined && object.targetUnion?.value !== null) {
@@ -2740,7 +2741,7 @@ export const Compare: MessageFns<Compare> = {
         break;
       }
     }
-    message.rangeEnd = object.rangeEnd ?? new Uint8Array(0);
+    message.rangeEnd = object.rangeEnd ?? NO_BYTES;
     return message;
   },
 };
@@ -3478,7 +3479,7 @@ export const SnapshotRequest: MessageFns<SnapshotRequest> = {
 };
 
 function createBaseSnapshotResponse(): SnapshotResponse {
-  return { header: undefined, remainingBytes: 0n, blob: new Uint8Array(0) };
+  return { header: undefined, remainingBytes: 0n, blob: NO_BYTES };
 }
 
 export const SnapshotResponse: MessageFns<SnapshotResponse> = {
@@ -3551,7 +3552,7 @@ export const SnapshotResponse: MessageFns<SnapshotResponse> = {
     return {
       header: isSet(object.header) ? ResponseHeader.fromJSON(object.header) : undefined,
       remainingBytes: isSet(object.remaining_bytes) ? BigInt(object.remaining_bytes) : 0n,
-      blob: isSet(object.blob) ? bytesFromBase64(object.blob) : new Uint8Array(0),
+      blob: isSet(object.blob) ? bytesFromBase64(object.blob) : NO_BYTES,
     };
   },
 
@@ -3580,7 +3581,7 @@ export const SnapshotResponse: MessageFns<SnapshotResponse> = {
     message.remainingBytes = (object.remainingBytes !== undefined && object.remainingBytes !== null)
       ? BigInt(object.remainingBytes)
       : 0n;
-    message.blob = object.blob ?? new Uint8Array(0);
+    message.blob = object.blob ?? NO_BYTES;
     return message;
   },
 };
@@ -3727,8 +3728,8 @@ export const WatchRequest: MessageFns<WatchRequest> = {
 
 function createBaseWatchCreateRequest(): WatchCreateRequest {
   return {
-    key: new Uint8Array(0),
-    rangeEnd: new Uint8Array(0),
+    key: NO_BYTES,
+    rangeEnd: NO_BYTES,
     startRevision: 0n,
     progressNotify: false,
     filters: [],
@@ -3878,8 +3879,8 @@ export const WatchCreateRequest: MessageFns<WatchCreateRequest> = {
 
   fromJSON(object: any): WatchCreateRequest {
     return {
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
-      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
+      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : NO_BYTES,
       startRevision: isSet(object.start_revision) ? BigInt(object.start_revision) : 0n,
       progressNotify: isSet(object.progress_notify) ? globalThis.Boolean(object.progress_notify) : false,
       filters: globalThis.Array.isArray(object?.filters)
@@ -3925,8 +3926,8 @@ export const WatchCreateRequest: MessageFns<WatchCreateRequest> = {
   },
   fromPartial(object: DeepPartial<WatchCreateRequest>): WatchCreateRequest {
     const message = createBaseWatchCreateRequest();
-    message.key = object.key ?? new Uint8Array(0);
-    message.rangeEnd = object.rangeEnd ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
+    message.rangeEnd = object.rangeEnd ?? NO_BYTES;
     message.startRevision = (object.startRevision !== undefined && object.startRevision !== null)
       ? BigInt(object.startRevision)
       : 0n;
@@ -8608,7 +8609,7 @@ export const AuthRoleGrantPermissionRequest: MessageFns<AuthRoleGrantPermissionR
 };
 
 function createBaseAuthRoleRevokePermissionRequest(): AuthRoleRevokePermissionRequest {
-  return { role: "", key: new Uint8Array(0), rangeEnd: new Uint8Array(0) };
+  return { role: "", key: NO_BYTES, rangeEnd: NO_BYTES };
 }
 
 export const AuthRoleRevokePermissionRequest: MessageFns<AuthRoleRevokePermissionRequest> = {
@@ -8677,8 +8678,8 @@ export const AuthRoleRevokePermissionRequest: MessageFns<AuthRoleRevokePermissio
   fromJSON(object: any): AuthRoleRevokePermissionRequest {
     return {
       role: isSet(object.role) ? globalThis.String(object.role) : "",
-      key: isSet(object.key) ? bytesFromBase64(object.key) : new Uint8Array(0),
-      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : new Uint8Array(0),
+      key: isSet(object.key) ? bytesFromBase64(object.key) : NO_BYTES,
+      rangeEnd: isSet(object.range_end) ? bytesFromBase64(object.range_end) : NO_BYTES,
     };
   },
 
@@ -8702,8 +8703,8 @@ export const AuthRoleRevokePermissionRequest: MessageFns<AuthRoleRevokePermissio
   fromPartial(object: DeepPartial<AuthRoleRevokePermissionRequest>): AuthRoleRevokePermissionRequest {
     const message = createBaseAuthRoleRevokePermissionRequest();
     message.role = object.role ?? "";
-    message.key = object.key ?? new Uint8Array(0);
-    message.rangeEnd = object.rangeEnd ?? new Uint8Array(0);
+    message.key = object.key ?? NO_BYTES;
+    message.rangeEnd = object.rangeEnd ?? NO_BYTES;
     return message;
   },
 };
