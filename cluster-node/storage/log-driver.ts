@@ -234,12 +234,16 @@ export class LogDriver {
     await this.#once(command);
   }
 
-  async #once(command: DiskCommand): Promise<number | undefined> {
+  #once(command: DiskCommand): Promise<number | undefined> {
+    const isBatch = command.kind === 'write' && command.lane === 'log';
+    return isBatch ? this.#thread.write(command, this.#isAwaited) : this.#throughPool(command);
+  }
+
+  async #throughPool(command: DiskCommand): Promise<undefined> {
     if (command.kind === 'remove') {
       await removeDurably(command.files.map((file) => join(this.#dataDir, file)));
       return undefined;
     }
-    if (command.kind === 'write' && command.lane === 'log') return this.#thread.write(command, this.#isAwaited);
     const path = join(this.#dataDir, command.file);
     if (command.kind === 'create') {
       this.#createdFromMs = performance.now();

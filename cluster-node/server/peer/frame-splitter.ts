@@ -9,24 +9,27 @@ export class FrameSplitter {
   #needed = FRAME_LENGTH_BYTES;
 
   /** The bodies of the frames that `chunk` completes. Throws FrameError when a frame is empty or too long. */
-  *push(chunk: Buffer): Generator<Buffer> {
+  push(chunk: Buffer): Buffer[] {
+    const bodies: Buffer[] = [];
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    if (this.#bytes < this.#needed) return;
-    let buffer = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
+    if (this.#bytes < this.#needed) return bodies;
+    const buffer = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
     this.#needed = FRAME_LENGTH_BYTES;
-    while (buffer.length >= FRAME_LENGTH_BYTES) {
-      const length = buffer.readUInt32LE(0);
+    let at = 0;
+    while (buffer.length - at >= FRAME_LENGTH_BYTES) {
+      const length = buffer.readUInt32LE(at);
       if (length === 0 || length > MAX_FRAME_BYTES) throw new FrameError(`a frame of ${length} bytes is not allowed`);
-      const end = FRAME_LENGTH_BYTES + length;
+      const end = at + FRAME_LENGTH_BYTES + length;
       if (buffer.length < end) {
-        this.#needed = end;
+        this.#needed = end - at;
         break;
       }
-      yield buffer.subarray(FRAME_LENGTH_BYTES, end);
-      buffer = buffer.subarray(end);
+      bodies.push(buffer.subarray(at + FRAME_LENGTH_BYTES, end));
+      at = end;
     }
-    this.#chunks = buffer.length > 0 ? [buffer] : [];
-    this.#bytes = buffer.length;
+    this.#chunks = at < buffer.length ? [buffer.subarray(at)] : [];
+    this.#bytes = buffer.length - at;
+    return bodies;
   }
 }
