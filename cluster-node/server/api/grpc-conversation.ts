@@ -6,7 +6,7 @@ import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { Caller } from './caller.ts';
-import { FrameReader, frame, GrpcError, MalformedRequestError, prefixOf } from './grpc-frame.ts';
+import { FrameReader, frame, frameHead, GrpcError, MalformedRequestError } from './grpc-frame.ts';
 import type { AnswerEnds } from './grpc-stream.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import type { Talker, Turns } from './turns.ts';
@@ -133,7 +133,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     this.unsentBytes += bytes;
     this.counted.sent(length);
     // `onDrained` may be called before this returns.
-    if (tail.length > COPIED_BYTES) this.#stream.write(Buffer.concat([prefixOf(length), message]), tail);
+    if (tail.length > COPIED_BYTES) this.#stream.write(frameHead(message, tail.length), tail);
     else this.#stream.write(frame(message, tail));
   }
 

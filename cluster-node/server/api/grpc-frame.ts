@@ -45,6 +45,11 @@ export function frame(message: Uint8Array, tail?: Uint8Array): Buffer {
   return framed;
 }
 
+/** The prefix followed by the start of a message whose tail is written separately. */
+export function frameHead(start: Uint8Array, tailBytes: number): Buffer {
+  return writePrefix(frame(start), start.length + tailBytes);
+}
+
 /** The prefix alone, for a message that is too large to copy and is written separately. */
 export function prefixOf(messageBytes: number): Buffer {
   return writePrefix(Buffer.allocUnsafe(PREFIX_BYTES), messageBytes);

@@ -67,27 +67,23 @@ class EventBatch {
 /** Watchers get the same changes one after the other, so only the last list is remembered. */
 export class EventBatches {
   #changes: readonly KeyChange[] | null = null;
-  readonly #byOptions = new Map<string, EventBatch>();
+  readonly #byOptions = new Map<number, EventBatch>();
   readonly #headers: Headers;
 
   constructor(headers: Headers) {
     this.#headers = headers;
   }
 
-  /** `optionsId` is the result of `idOfOptions`. */
-  of(
-    changes: readonly KeyChange[],
-    versions: Versions,
-    options: EventOptions & { readonly optionsId: string },
-  ): EventBatch {
+  of(changes: readonly KeyChange[], versions: Versions, options: EventOptions): EventBatch {
     if (this.#changes !== changes) {
       if (this.#changes === null) queueMicrotask(() => this.#forget(null));
       this.#forget(changes);
     }
-    const known = this.#byOptions.get(options.optionsId);
+    const optionsId = idOfOptions(options);
+    const known = this.#byOptions.get(optionsId);
     if (known !== undefined) return known;
     const batch = new EventBatch({ changes, versions, headers: this.#headers }, options);
-    this.#byOptions.set(options.optionsId, batch);
+    this.#byOptions.set(optionsId, batch);
     return batch;
   }
 
@@ -97,8 +93,11 @@ export class EventBatches {
   }
 }
 
-export function idOfOptions({ prevKv, fragment, leavesOut }: EventOptions): string {
-  return [prevKv, fragment, ...leavesOut].join();
+/** One bit for each option and each type of event. */
+function idOfOptions({ prevKv, fragment, leavesOut }: EventOptions): number {
+  let id = (prevKv ? 1 : 0) | (fragment ? 2 : 0);
+  for (const type of leavesOut) id |= 4 << type;
+  return id;
 }
 
 /** Splits events into fragments within the size limit; a single event may exceed it. */

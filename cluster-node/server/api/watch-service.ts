@@ -16,7 +16,7 @@ import { decodeRequest, Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { HeldEvents, isWorthHolding, type Recipient } from './held-events.ts';
 import type { NodePort } from './port.ts';
-import { EventBatches, type EventOptions, emptyResponse, idOfOptions, RESPONSE_BYTES } from './watch-events.ts';
+import { EventBatches, type EventOptions, emptyResponse, RESPONSE_BYTES } from './watch-events.ts';
 
 /**
  * Beyond this, a client gets no more events until it has read the queued ones. The events that it missed are then read
@@ -236,13 +236,13 @@ interface WatcherParts extends EventOptions {
 
 class StreamWatcher implements Watcher, Recipient {
   readonly #stream: StreamParts;
-  readonly #parts: WatcherParts & { readonly optionsId: string };
+  readonly #parts: WatcherParts;
   readonly #encodedId: Uint8Array;
   #hasHeard = false;
 
   constructor(stream: StreamParts, parts: WatcherParts) {
     this.#stream = stream;
-    this.#parts = { ...parts, optionsId: idOfOptions(parts) };
+    this.#parts = parts;
     this.#encodedId = encodeMessage(pb.WatchResponse, { ...emptyResponse, watchId: parts.watchId });
   }
 
@@ -301,7 +301,10 @@ class StreamWatcher implements Watcher, Recipient {
     const { counted } = this.#stream.speaker;
     this.#hasHeard = true;
     counted.isDelivering = true;
-    this.#send(Buffer.concat([header, this.#encodedId]), events);
+    const head = new Uint8Array(header.length + this.#encodedId.length);
+    head.set(header);
+    head.set(this.#encodedId, header.length);
+    this.#send(head, events);
     counted.isDelivering = false;
   }
 

@@ -73,7 +73,8 @@ export class Output {
   /** Also behind a write that is under way. */
   flush(): void {
     if (this.#used === 0 || !this.#socket.writable) return;
-    const [buffer, used] = [this.#bytes, this.#used];
+    const buffer = this.#bytes;
+    const used = this.#used;
     this.#bytes = NOTHING;
     this.#used = 0;
     this.#socket.write(buffer.subarray(0, used), (error) => {

@@ -203,7 +203,11 @@ export class Http2Stream {
   }
 
   #first(): Uint8Array | undefined {
-    if (this.#leaving.length === 0) [this.#leaving, this.#queue] = [this.#queue.reverse(), this.#leaving];
+    if (this.#leaving.length === 0 && this.#queue.length > 0) {
+      const empty = this.#leaving;
+      this.#leaving = this.#queue.reverse();
+      this.#queue = empty;
+    }
     return this.#leaving.at(-1);
   }
 
