@@ -5,6 +5,7 @@ import {
   clientKey,
   clientName,
   isConsole,
+  type Usage,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
@@ -30,11 +31,18 @@ export interface Source<One extends Client = Row> {
   readonly rows: readonly One[];
 }
 
-/** The application that has more than half of the total. It is named with its address if one address has nearly all. */
-export function mainSource<One extends Client>(rows: readonly One[], by: (row: One) => number): Source<One> | null {
+/**
+ * The application that has more than half of the total. It is named with its address if one address has nearly all.
+ * Nodes record only the busiest clients, so `whole` gives the total including the others.
+ */
+export function mainSource<One extends Client>(
+  rows: readonly One[],
+  by: (row: One) => number,
+  whole = 0,
+): Source<One> | null {
   const named = rows.filter(({ address }) => address !== '');
   for (const [application, same] of Map.groupBy(named, (row) => applicationOf(row) || row.address)) {
-    if (total(same, by) <= total(rows, by) / 2) continue;
+    if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
     const main = same.find((row) => by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
   }
@@ -42,13 +50,29 @@ export function mainSource<One extends Client>(rows: readonly One[], by: (row: O
 }
 
 /** Compares each client's increase, so that a client that has always been busy is not blamed. */
-export function sourceOfRise(nodes: readonly NodeFacts[], period: Period, by: (row: Row) => number): Source | null {
+export function sourceOfRise(
+  nodes: readonly NodeFacts[],
+  period: Period,
+  by: (row: Usage) => number,
+  minRiseRatio = MIN_RISE_RATIO,
+): Source | null {
   const before = trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS));
   const now = trafficIn(nodes, period);
   const usual = new Map(before.clients.map((row) => [clientKey(row), (by(row) * now.spanMs) / before.spanMs]));
   const rise = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
-  return total(now.clients, rise) < MIN_RISE_RATIO * total(now.clients, by) ? null : mainSource(now.clients, rise);
+  if (total(now.clients, rise) < minRiseRatio * total(now.clients, by)) return null;
+  const usualTotal = before.spanMs > 0 ? (total(before.methods, by) * now.spanMs) / before.spanMs : 0;
+  const source = mainSource(now.clients, rise, total(now.methods, by) - usualTotal);
+  return source && !isRetrying(source) ? source : null;
 }
+
+/** Most of its requests failed because the cluster was unavailable, so their number is an effect. */
+function isRetrying({ rows }: Source): boolean {
+  return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
+}
+
+/** Requests that a limit refuses are not load. */
+export const admittedCalls = (row: Usage) => rankings.calls(row) - (row.calls.limited ?? 0);
 
 export function sourceOfClient(client: Client, { clients }: Traffic): Source {
   return { name: clientName(client), rows: clients.filter((row) => clientKey(row) === clientKey(client)) };
@@ -59,7 +83,8 @@ export const requestRate = ({ rows }: Source, period: Period) =>
 
 /** A tenth of the rate at which it was served. `fix` continues "Then". */
 export function adviceToLimit(source: Source | null, period: Period, fix: string): Advice {
-  if (source === null) return advice(`Find the busiest clients and limit them. Then ${fix}.`, { kind: 'showClients' });
+  if (source === null)
+    return advice(`The source is unknown. Look for it in the client list. Then ${fix}.`, { kind: 'showClients' });
   if (source.rows.some(isConsole))
     return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);

@@ -17,7 +17,7 @@ import { type IndexedFacts, isCurrent, type NodeFacts, type Sample } from './fac
 import { during, episodesOf, lengthOf, periodOf, widened } from './periods.ts';
 import { total } from './statistics.ts';
 import { times } from './words.ts';
-import { adviceToLimit, mainSource, requestRate } from './load-source.ts';
+import { admittedCalls, adviceToLimit, mainSource, requestRate, type Source, sourceOfRise } from './load-source.ts';
 import { rankings } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 
 /** Clients wait between their attempts. */
@@ -26,6 +26,8 @@ const RETRY_MS = 10_000;
 const LEAST_REFUSALS = 3;
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
+/** A client that transfers this much may overload a node with few requests. */
+const HEAVY_BYTES_PER_SECOND = 2e6;
 const COMMON = { refusals: 8, ms: 8000 };
 /** If clients were served in a smaller share of the time, all of them were refused. */
 const SERVED_RATIO = 0.25;
@@ -51,10 +53,12 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
     .filter(({ parts }) => total(parts, countIn) >= LEAST_REFUSALS)
     .flatMap((episode) => {
       const traffic = trafficIn(facts.nodes, episode);
-      const { who, what } = culpritOf(traffic, (row) => {
+      const { who: mostRefused, what } = culpritOf(traffic, (row) => {
         if (isCall) return row.calls[refusal.call] ?? 0;
         return 'refusedHandshakes' in row ? (row.refusedHandshakes[refusal.handshake] ?? 0) : 0;
       });
+      const flooder = isCall ? refusedFlooder(facts, episode, refusal.call) : null;
+      const who = flooder?.name ?? mostRefused;
       const count = total(episode.parts, countIn);
       const isLasting =
         count >= COMMON.refusals && total(episode.parts, lengthOf) >= Math.max(COMMON.ms, lengthOf(episode) / 2);
@@ -67,8 +71,6 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         traffic.clients.every(
           (client) => spareHandshakes(client, traffic.clients) === (client.refusedHandshakes.aborted ?? 0),
         );
-      const busiest = mainSource(traffic.clients, rankings.calls);
-      const isFlood = busiest?.name === who && requestRate(busiest, episode) >= FLOOD_RATE;
       const failedLogins = traffic.methods.find(({ method }) => method === 'Auth/Authenticate')?.calls;
       const isOfLogins = isCall && (failedLogins?.[refusal.call] ?? 0) > count / 2;
       const fix = isOfLogins
@@ -95,7 +97,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
                 ? { text: 'No client was served', weight: weights.allClients }
                 : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
               advice: joined([
-                isFlood && fix ? adviceToLimit(busiest, episode, fix) : refusal.advice,
+                flooder && fix ? adviceToLimit(flooder, episode, fix) : refusal.advice,
                 advice('See the client list for the errors.', { kind: 'showClients' }),
               ]),
             }),
@@ -107,6 +109,21 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         symptomOf: refusal.symptomOf ?? [],
       };
     });
+}
+
+/** The application that was refused most, if its own requests account for that. */
+function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): Source | null {
+  const { clients, methods } = trafficIn(nodes, period);
+  const refusals = ({ calls }: Client) => calls[outcome] ?? 0;
+  const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / lengthOf(period);
+  const busiest = mainSource(clients, admittedCalls, total(methods, admittedCalls));
+  if (busiest === null || requestRate(busiest, period) < FLOOD_RATE) return null;
+  if (total(busiest.rows, refusals) <= total(clients, refusals) / 2) return null;
+  const hasRisen = sourceOfRise(nodes, period, admittedCalls)?.name === busiest.name;
+  if (outcome !== 'overloaded') return hasRisen || rate(busiest.rows, refusals) >= FLOOD_RATE ? busiest : null;
+  const ownBytes = rate(busiest.rows, rankings.bytes);
+  const areOthersHeavier = rate(clients, rankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_BYTES_PER_SECOND);
+  return hasRisen && !areOthersHeavier ? busiest : null;
 }
 
 type Client = ReturnType<typeof trafficIn>['clients'][number];

@@ -149,3 +149,95 @@ test.each([
   expect(advised()).toEqual([`limitClient ${limit}`]);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('janitor');
 });
+
+test('the busiest listed client is not blamed for the load of many unlisted clients', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), sent('agent', 'KV/Put', { calls: { ok: 100 } })]);
+  node(2).traffic![0]!.methods = [sent('', 'KV/Put', { calls: { ok: 50_000 } })];
+  expect(advised()).toEqual([]);
+  expect(explain(facts).causes[0]?.nextStep).toContain('The source is unknown');
+});
+
+test.each([
+  ['limited', ['limitClient batch at 10.0.0.7 40']],
+  ['unavailable', []],
+])('a client that retries %s requests is not blamed for a load', (outcome, expected) => {
+  suffer([2], { okCalls: 400, commitP99Ms: 150 });
+  record(30, [
+    sent('shop', 'KV/Put', { calls: { [outcome]: 9000 } }),
+    sent('batch', 'KV/Put', { calls: { ok: 4000 } }),
+  ]);
+  expect(advised()).toEqual(expected);
+});
+
+test.each([
+  ['writes a little more', 120e3, 5000],
+  ['has just started', 0, 3],
+])('a writer that %s is not blamed for events that it cannot account for', (_, receivedBytes, watchers) => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150, watchers });
+  const others = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
+  record(10, [sent('shop', 'KV/Put', { receivedBytes })]);
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 160e3 }), ...others]);
+  expect(advised()).toEqual([]);
+});
+
+test('a client with many watches that receives each write once is not blamed for the writer', () => {
+  suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
+  const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 200e6 });
+  record(
+    30,
+    [writer, sent('cache', 'Watch/Watch', { sentBytes: 400e6 })],
+    holds({ ...client('cache'), watches: 2000 }),
+  );
+  expect(advised()).toEqual(['limitClient writer at 10.0.0.7 1']);
+});
+
+test.each([
+  ['KV/Put', ['limitClient scan at 10.0.0.7 0']],
+  ['KV/Range', []],
+])('a %s that waits behind costly reads is not blamed', (waiting, expected) => {
+  suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
+  record(30, [sent('scan', 'KV/Range', {}), sent('shop', waiting, {})]);
+  const window = node(2).traffic![0]!;
+  const request = { agoMs: 0, prefix: null, outcome: 'ok', receivedBytes: 0, sentBytes: 0 } as const;
+  window.slowest = [{ ...request, client: client('scan'), method: 'KV/Range', tookMs: 200 }];
+  node(1).traffic = [{ ...window, slowest: [{ ...request, client: client('shop'), method: waiting, tookMs: 230 }] }];
+  expect(named()).toEqual(['clientsLoad']);
+  expect(advised()).toEqual(expected);
+});
+
+test.each(['overloaded', 'rejected'])('a steady client with some %s requests is not limited', (outcome) => {
+  suffer([2], { [`${outcome}Calls`]: 2 });
+  record(10, [sent('shop', 'KV/Put', { calls: { ok: 800 } })]);
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 800, [outcome]: 20 } })]);
+  expect(named()).toEqual(['requestRefused']);
+  expect(advised()).toEqual([]);
+});
+
+test('a client that retries while large requests overload a node is not limited', () => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 } }), sent('scan', 'KV/Range', { sentBytes: 400e6 })]);
+  expect(advised()).toEqual([]);
+});
+
+test('an application that repeats a rejected request from several addresses is named', () => {
+  suffer([2], { rejectedCalls: 90 });
+  record(
+    30,
+    ['a', 'b', 'c'].map((address) => sent('jobs', 'KV/Put', { address, calls: { rejected: 300 } })),
+  );
+  expect(advised()).toEqual(['limitClient jobs 1']);
+});
+
+test('a small, steady writer is not blamed for a database that was nearly full', () => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  for (const second of [-290, 20]) record(second, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
+  expect(advised()).toEqual([]);
+});
+
+test('a writer is not blamed for a quota that fell', () => {
+  for (const sample of node(2).samples) sample.quotaBytes = 100e6;
+  suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6 });
+  record(20, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
+  expect(advised()).toEqual([]);
+});

@@ -1,5 +1,10 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
-import { clientKey, clientName, totalOf } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  applicationOf,
+  clientKey,
+  clientName,
+  totalOf,
+} from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { bytesOf, rankings, type Traffic } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../contract/period.ts';
@@ -12,7 +17,7 @@ import { atWorst, eventsOf, type IndexedFacts, isCurrent, type NodeFacts, type S
 import { during, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
-import { adviceToLimit, type Source, sourceOfClient, sourceOfRise } from '../load-source.ts';
+import { admittedCalls, adviceToLimit, type Source, sourceOfClient, sourceOfRise } from '../load-source.ts';
 import { callsIn } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
 
@@ -32,6 +37,8 @@ const FLOOD = { concurrent: 100, perSecond: 500 };
 const MANY_WATCHES = 1000;
 /** An event is larger than its write, because it has revisions and may have the previous value. */
 const EVENT_TO_WRITE_RATIO = 4;
+/** Events grow in proportion to writes, so a writer explains them only if this share of the writes is new. */
+const NEW_WRITES_RATIO = 0.5;
 /** Opening a watch and closing its stream count as one call each. */
 const CALLS_PER_WATCH = 2;
 
@@ -112,6 +119,15 @@ function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
   };
 }
 
+/** A request that waits behind a costly read is just as slow, so similar reads of two applications identify neither. */
+function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undefined {
+  const reads = slowest.filter(({ method }) => method === 'KV/Range');
+  const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
+  return new Set(similar.map(({ client }) => applicationOf(client) || client.address)).size === 1
+    ? reads[0]
+    : undefined;
+}
+
 const SEND_LESS = 'make it send fewer and smaller requests';
 const RESUME_WATCHES = 'make it keep its watches open, and resume them from the last revision that it received';
 
@@ -128,7 +144,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   const sent = rate(({ sentBytes, spanMs }) => ((sentBytes ?? 0) * 1000) / spanMs);
   const isRead = !isByCount && (!isByBytes || sent > rate(bytes) / 2);
   const traffic = trafficIn(facts.nodes, period);
-  const [worst] = isByBytes ? traffic.largest : traffic.slowest;
+  const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
   const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
@@ -178,7 +194,7 @@ function blame(
   period: Period,
   { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
 ): Pick<Found, 'remark' | 'advice'> {
-  const ranking = isByCount ? rankings.calls : rankings.bytes;
+  const ranking = isByCount ? admittedCalls : rankings.bytes;
   const naming = (source: Source | null, step: string, by = ranking) => ({
     remark: mostly(source?.name ?? null, traffic, by),
     advice: adviceToLimit(source, period, step),
@@ -187,20 +203,23 @@ function blame(
   if (!isMostlyEvents(traffic)) return naming(main, fix);
   const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
   const amount = total(held ?? [], ({ watches }) => watches);
-  if (main && amount >= MANY_WATCHES) {
+  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
+  const maxBytesPerWatch = total(traffic.clients, received) * EVENT_TO_WRITE_RATIO;
+  const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
+  if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {
     const excess = { client: main.name, resource: 'watches', amount } as const;
     return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForHolder(excess) };
   }
   if (isByCount) return naming(main, SEND_LESS);
-  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
-  const maxLiveBytes = total(traffic.clients, received) * Math.max(1, amount) * EVENT_TO_WRITE_RATIO;
-  if (main && total(main.rows, ({ sentBytes }) => sentBytes) > maxLiveBytes) {
+  if (main && copies > Math.max(1, amount)) {
     // A watch that stays open also receives this much after a range delete, through no fault of its own.
     const reopensWatches =
       Math.min(total(main.rows, rankings.calls), total(traffic.methods.filter(isWatch), rankings.calls)) >
       Math.max(1, amount) * CALLS_PER_WATCH;
     return reopensWatches ? naming(main, RESUME_WATCHES) : naming(null, SEND_LESS);
   }
-  const writer = sourceOfRise(nodes, period, received);
+  const allWatches = total(nodes, ({ samples }) => highest(during(samples, period), ({ watchers }) => watchers) ?? 0);
+  const areLive = (traffic.methods.find(isWatch)?.sentBytes ?? 0) <= maxBytesPerWatch * Math.max(1, amount, allWatches);
+  const writer = areLive ? sourceOfRise(nodes, period, received, NEW_WRITES_RATIO) : null;
   return naming(writer, SEND_LESS, writer ? received : ranking);
 }

@@ -9,7 +9,8 @@ import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
 import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
 import { excessesIn, formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { isConsole } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientKey, isConsole } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { FULL_QUOTA_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { mainSource } from '../load-source.ts';
@@ -64,10 +65,19 @@ export const quotaReached: Cause = {
     samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'Every node stayed below its quota.' : null,
 };
 
+function quotaBefore({ samples }: NodeFacts, period: Period): number {
+  return highest(during(samples, endingAt(period.fromUnixMs, FILLING.ms)), ({ quotaBytes }) => quotaBytes) ?? 0;
+}
+
+/** The database is full only because the quota fell. */
+function fittedEarlierQuota(node: NodeFacts, period: Period): boolean {
+  const full = during(node.samples, period).filter(({ isMemoryShort }) => isMemoryShort);
+  return (highest(full, ({ storeBytes }) => storeBytes) ?? Infinity) < FULL_QUOTA_RATIO * quotaBefore(node, period);
+}
+
 /** Another program matters only if the quota fell because the host had less memory to spare. */
 function quotaTaker(node: NodeFacts, period: Period): string | undefined {
-  const usualBytes =
-    highest(during(node.samples, endingAt(period.fromUnixMs, FILLING.ms)), ({ quotaBytes }) => quotaBytes) ?? 0;
+  const usualBytes = quotaBefore(node, period);
   const hasFallen = during(node.samples, period).some(
     ({ quotaBytes, memoryUsedRatio, cgroupMemoryRatio }) =>
       (quotaBytes ?? usualBytes) < usualBytes &&
@@ -101,7 +111,7 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
 function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const traffic = trafficIn(facts.nodes, endingAt(period.fromUnixMs, FILLING.ms));
   const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
-  const source = mainSource(traffic.clients, received);
+  const source = mainSource(traffic.clients, received, total(traffic.methods, received));
   // The lists do not say who called which method, so the bytes of all other methods may be this client's.
   const otherBytes = total(
     traffic.methods.filter(({ method }) => !WRITES.has(method)),
@@ -111,6 +121,17 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const text = 'the keys and their history';
   const free = advice('Delete unneeded keys and compact the history, or raise the quota.', runbook);
   if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
+  const keys = new Set(source.rows.map(clientKey));
+  const earlier = trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms));
+  const isSteady =
+    total(
+      earlier.clients.filter((row) => keys.has(clientKey(row))),
+      received,
+    ) >
+    writtenBytes / 2;
+  const wroteMost = writtenBytes > sizeIn(facts, period) / 2;
+  if (!wroteMost && (isSteady || facts.nodes.some((node) => fittedEarlierQuota(node, period))))
+    return { text, advice: free };
   const block = advice(`Block ${source.name} if it keeps writing.`, {
     kind: 'limitClient',
     client: source.name,
