@@ -26,6 +26,7 @@ const words: Readonly<Partial<Record<Diagnosis['kind'], string>>> = {
   alarmActivated: 'alarm',
   portBlocked: 'client port blocked',
   alarm: 'alarm',
+  starved: 'stalling',
   diskSlow: 'slow disk',
 };
 

@@ -47,7 +47,12 @@ export function nextMoveOf(cluster: ClusterView): NextMove {
       run,
       testId: 'busy-host',
     };
-    return { cause: overload.text, nextStep: overload.nextStep, ways: [way], runbook: undefined };
+    return {
+      cause: overload.text,
+      nextStep: overload.nextStep,
+      ways: [way, ...marked([{ kind: 'showClients' }], cluster)],
+      runbook: undefined,
+    };
   }
   return {
     cause: causeOf(diagnoses.map(({ cause }) => cause)),

@@ -11,3 +11,15 @@ it.for([
   for (const ms of took) syncs.record(ms);
   expect(syncs.slowMs).toBe(slowMs);
 });
+
+it('only pauses during the current slow syncs are reported', () => {
+  const syncs = new RecentSyncs();
+  for (const pauseMs of [700, 5]) {
+    syncs.record(1);
+    syncs.recordPause(9000);
+    syncs.record(2000);
+    syncs.recordPause(pauseMs);
+    syncs.record(2000);
+    expect(syncs.pauseMs).toBe(pauseMs);
+  }
+});

@@ -10,12 +10,23 @@ export class RecentSyncs {
   #count = 0;
   #totalMs = 0;
   #lastAtMs = 0;
+  #pauseMs = 0;
 
   record(tookMs: number): void {
     const isSlow = tookMs >= SLOW_SYNC_MS;
     this.#count = isSlow ? this.#count + 1 : 0;
     this.#totalMs = isSlow ? this.#totalMs + tookMs : 0;
     if (isSlow) this.#lastAtMs = performance.now();
+    else this.#pauseMs = 0;
+  }
+
+  recordPause(pauseMs: number): void {
+    if (this.#count > 0) this.#pauseMs = Math.max(this.#pauseMs, pauseMs);
+  }
+
+  /** The longest pause of the event loop since the syncs became slow. */
+  get pauseMs(): number | undefined {
+    return this.slowMs === undefined ? undefined : this.#pauseMs;
   }
 
   /** The mean of the slow syncs. undefined: the disk is not known to be slow. */

@@ -60,7 +60,9 @@ export class NodeMeters {
 
   /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync in progress. */
   onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
-    this.#lag.record(Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs)));
+    const lagMs = Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs));
+    this.#lag.record(lagMs);
+    this.recentSyncs.recordPause(lagMs);
   }
 
   /** Percentiles of the interval since the previous call. */
@@ -147,6 +149,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     leases: machine.leases.size,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
     slowSyncMs: meters.recentSyncs.slowMs,
+    slowSyncPauseMs: meters.recentSyncs.pauseMs,
     log: {
       syncedUpTo: storage.syncedUpTo,
       foundUpTo: storage.foundUpTo,

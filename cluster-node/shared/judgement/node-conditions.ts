@@ -259,7 +259,7 @@ export const nodeConditions = {
     says: ['keeps stalling', 'kept stalling'],
     advice: ({ nodes, hosts }) => `Raise any CPU or memory limit on ${nodes}, or limit the other programs on ${hosts}.`,
     remedies: ['showHost'],
-    diagnosis: ['alarm', 'warn'],
+    diagnosis: ['starved', 'warn'],
     explains: ['stalled', 'timedOut', 'unanswered'],
   },
   diskSlow: {
@@ -300,7 +300,8 @@ export const nodeConditions = {
     health: 'note',
     isSummary: true,
     says: ['has a busy host', 'had a busy host'],
-    advice: ({ hosts }) => `Check which programs are using the CPU on ${hosts}.`,
+    advice: ({ hosts }) =>
+      `Check which clients send the most requests, and which programs are using the CPU on ${hosts}.`,
   },
   quotaNearlyFull: {
     rule: ofNode(({ report }) => {

@@ -243,7 +243,12 @@ function verdictLines(cluster: ClusterView): string[] {
     ...wayToRecover(cluster),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...below.map((hint) => `  ${hint}`),
-    ...(health.overload ? [`load: ${health.overload.text} ${health.overload.nextStep}`] : []),
+    ...(health.overload
+      ? [
+          `load: ${health.overload.text} ${health.overload.nextStep}`,
+          ...hintsFor({ remedies: [{ kind: 'showClients', cluster: name }] }).map((hint) => `  ${hint}`),
+        ]
+      : []),
   ];
 }
 

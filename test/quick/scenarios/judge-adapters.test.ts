@@ -151,11 +151,12 @@ const examples: Record<ConditionName, Example> = {
       slowSyncMs: 96,
       sample: {
         eventLoopLagMs: 700,
+        slowSyncMs: 96,
+        slowSyncPauseMs: 700,
         fsyncLatency: { p50Ms: 96, p99Ms: 96, count: 1 },
         host: { smart, findings: [], isBusy: true },
       },
     }),
-    gaps: { nodes: 'Nodes do not report their pauses to each other.' },
   },
   diskSlow: {
     nodes: third({

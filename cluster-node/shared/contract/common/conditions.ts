@@ -32,6 +32,7 @@ export const diagnosisKinds = [
   'clientsFail',
   'injectedFault',
   'alarm',
+  'starved',
   'diskSlow',
   'certificatesExpiring',
 ] as const;

@@ -365,7 +365,7 @@ it('names a host that is short of CPU, and changes nothing for scripts', () => {
     shownLevel: 'warn',
     overload: {
       text: 'host-2 is short of CPU.',
-      nextStep: 'Check which programs are using the CPU on host-2.',
+      nextStep: 'Check which clients send the most requests, and which programs are using the CPU on host-2.',
       hostIds: ['h-00000002'],
     },
   });

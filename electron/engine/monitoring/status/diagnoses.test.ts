@@ -97,6 +97,7 @@ it.each([
   expect(found).toHaveLength(1);
   expect(found[0]?.cause).toContain(cause);
   expect(found[0]?.nextStep).toContain(step);
+  expect(found[0]?.kind).toBe(step === 'faster disk' ? 'diskSlow' : 'starved');
 });
 
 it('puts expired certificates first, and those that expire soon last', () => {
