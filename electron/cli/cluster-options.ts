@@ -47,7 +47,7 @@ function settingOption(name: SettingName) {
     if (typeof change === 'string') throw new InvalidArgumentError(`${change}.`);
     return change;
   };
-  return { about: `${meaning}: ${forms} (initially ${show(newClusterSettings)})`, parse };
+  return { about: `${meaning}: ${forms} (default for new clusters: ${show(newClusterSettings)})`, parse };
 }
 
 export const settingOptions = Object.fromEntries(

@@ -112,7 +112,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   listenMetrics: {
     label: 'Metrics port',
     meaning: 'port that serves health checks and metrics without requiring a client certificate',
-    forms: `a port of 1024 or higher, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
+    forms: `a port of 1024 or higher, ADDRESS:PORT (where ADDRESS is one of ${listenAddresses.map(bracketed).join(', ')}), or off`,
     read: (text) => {
       if (text === 'off') return null;
       const [, address, port] = /^(?:http:\/\/)?(?:\[?([\d.:]+)\]?:)?(\d+)$/.exec(text) ?? [];

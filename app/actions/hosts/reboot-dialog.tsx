@@ -41,9 +41,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
-        Synod first waits until a host can safely go down. Synod then runs any command that you enter below, reboots the
-        host, and waits for the host's nodes to catch up. The operation stops at the first failure. To resume after a
-        failure, start the reboot again with the same hosts and command.
+        Before each reboot, Synod waits until every cluster can keep its quorum without that host. Synod then runs any
+        command that you enter below, reboots the host, and waits for the host's nodes to catch up. The operation stops
+        at the first failure. To resume after a failure, start the reboot again with the same hosts and command.
       </p>
       {children}
       {hasOwn && (

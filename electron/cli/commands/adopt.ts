@@ -30,7 +30,8 @@ export const adoptCommands = [
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',
-      '--yes': 'adopt the cluster; without this option, only show a preview and exit with code 2',
+      '--yes':
+        'start managing the cluster from this computer; without this option, only show a preview and exit with code 2',
       ...clusterOption,
     },
     async run(given, client) {

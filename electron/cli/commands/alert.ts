@@ -126,7 +126,7 @@ still request heartbeat URLs, and still notify you when an earlier alert is reso
     about: 'set how soon alerts are sent, and where the link in each alert leads',
     options: {
       '--after <duration>': {
-        about: 'how long a problem must last before an alert is sent (initially 10s)',
+        about: 'how long a problem must last before an alert is sent (default for new clusters: 10s)',
         parse: duration(alertAfterBounds),
       },
       '--console-url <url>': {

@@ -62,7 +62,7 @@ export const hostCommands = [
     options: {
       '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
-        about: 'if the host cannot safely go down yet, keep trying for this long (default: 0s)',
+        about: 'if a cluster cannot spare the host yet, keep trying for this long (default: 0s)',
         parse: duration(turnWaitBounds),
       },
       ...whyOption,

@@ -33,7 +33,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
   return (
     <ChangeDialog
       onClose={onClose}
-      title={generations ? `Save earlier data of ${name}` : `Back up ${name}`}
+      title={generations ? `Back up ${name} as it was before a restore or recovery` : `Back up ${name}`}
       description={`${generations ? 'Synod copies the earlier data from the hosts' : 'Synod downloads the backup from one node'} while the cluster keeps running.`}
       verb="Back up"
       asksWhy

@@ -56,7 +56,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
-        hint="Needed only if Synod does not yet know the host key that it receives with the new settings."
+        hint="Leave this empty unless Synod reports an unknown host key."
         value={fingerprint}
         onChange={(event) => setFingerprint(event.target.value.trim())}
       />
