@@ -53,7 +53,7 @@ export function ClientLimitDialog({ action }: { action: Extract<Action, { kind: 
         <TextField
           label="Client"
           className="col-span-full"
-          hint="A user, a certificate name, an address, or “NAME at ADDRESS”."
+          hint="A user, a certificate's common name, an IP address, or “NAME at ADDRESS”."
           {...clientField}
         />
         <TextField

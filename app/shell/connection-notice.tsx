@@ -27,7 +27,7 @@ export function ConnectionNotice() {
         </b>{' '}
         <span className="text-dim">
           {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}
-          Clusters run independently of the console, but their current state is unknown.
+          Your clusters run without the console, but it cannot show their current state.
         </span>
       </p>
       <span className="ml-auto text-xs whitespace-nowrap text-dim">{whatComes(link, now)}</span>

@@ -7,7 +7,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
   ['/', 'go to the filter of this screen'],
   ['g f', 'go to the fleet; g i: incidents; g a: the audit; g s: settings'],
-  ['1 … 9', 'go to the cluster at that position in the list'],
+  ['1 … 9', 'go to the first to ninth cluster in the sidebar'],
   ['Esc', 'close the open dialog, or go back'],
   ['Alt ← →', 'go back or forward'],
   ['Tab', 'go to the next control'],

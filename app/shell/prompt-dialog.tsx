@@ -127,7 +127,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
             label="Save the secret in this computer's keyring"
             hint={
               prompt.canKeep
-                ? 'If you do not save the secret, it is kept only until Synod exits.'
+                ? 'If you do not save the secret, you must enter it again after Synod restarts.'
                 : 'No keyring is available, so the secret is kept only until Synod exits.'
             }
             disabled={!prompt.canKeep}

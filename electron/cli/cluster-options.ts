@@ -72,7 +72,7 @@ function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): R
 export const newClusterOptions = {
   '--hosts <hosts>': commaList('hosts that will run the nodes of a new cluster'),
   '--place <home|system>':
-    "installation mode: in the SSH user's home directory, or as root in system directories (default: home)",
+    "where to install the nodes: home is the SSH user's home directory, and system uses system directories and requires root (default: home)",
   '--data-dir <[host=]dir>': repeated(
     'directory in which the nodes store their data; use HOST=DIR to set it for only one host',
   ),

@@ -23,8 +23,7 @@ export const momentOptions = {
     about: 'restore the data as of this revision',
     parse: wholeNumber(1, Number.MAX_SAFE_INTEGER),
   },
-  '--cluster <cluster>':
-    'cluster whose backups are used for --at or --revision; without those options, --cluster means the same as --into',
+  '--cluster <cluster>': 'with --at or --revision, the cluster whose backups are read; otherwise, an alias for --into',
 };
 type MomentValues = Values<typeof momentOptions>;
 

@@ -15,7 +15,7 @@ export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 export function consentOptions<What extends string>(what: What) {
   const named = {
     [`--confirm <${what}>`]:
-      'skip the confirmation prompt; the value must be the name of the affected object, such as the cluster or host',
+      'confirm without a prompt by repeating the name of what you are changing, such as the cluster or host',
   };
   return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
 }

@@ -49,7 +49,7 @@ export function readSetting(
 
 export const ABOUT_CLIENTS = 'affect only clients at these addresses, networks or hosts, separated by commas';
 export const ABOUT_LAYER =
-  'where to inject a fault that affects client connections: in the kernel or in the node process; by default, clusters created with --place system use the kernel where possible';
+  'whether the kernel or the node process disrupts client connections; "kernel" requires a cluster created with --place system (default: kernel if possible)';
 
 /** An empty text is refused: a script's unset variable must not select all clients. */
 export function readClients(text: string): string[] | Unreadable {

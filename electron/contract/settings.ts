@@ -7,7 +7,6 @@ import {
   DEFAULT_REQUEST_BYTES,
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
-  listenAddresses,
   MOST_TLS_SANS,
 } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { readDuration, readSize, type Unreadable } from './quantities.ts';
@@ -79,7 +78,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   autoCompaction: {
     label: 'Automatic compaction',
     meaning: 'how much key history automatic compaction keeps',
-    forms: 'periodic:1h (1s to 365d), revision:10000, or off',
+    forms: 'a period from 1s to 365d (periodic:1h), a number of revisions (revision:10000), or off',
     read: (text) => {
       if (text === 'off') return null;
       const revisions = /^revision:(\d+)$/.exec(text)?.[1];
@@ -94,7 +93,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   quotaBytes: {
     label: 'Quota',
-    meaning: 'memory limit for keys and their history',
+    meaning: 'memory that keys and their history may use before puts are refused',
     forms: 'a size such as 2GiB (at least 8MiB), or auto to use the memory that the host can spare',
     read: (text) => (text === 'auto' ? null : readSize(text)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
@@ -112,7 +111,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   listenMetrics: {
     label: 'Metrics port',
     meaning: 'port that serves health checks and metrics without requiring a client certificate',
-    forms: `a port of 1024 or higher, ADDRESS:PORT (where ADDRESS is one of ${listenAddresses.map(bracketed).join(', ')}), or off`,
+    forms:
+      'a port of 1024 or higher, 127.0.0.1:PORT or [::1]:PORT for local access only, 0.0.0.0:PORT or [::]:PORT for all interfaces, or off',
     read: (text) => {
       if (text === 'off') return null;
       const [, address, port] = /^(?:http:\/\/)?(?:\[?([\d.:]+)\]?:)?(\d+)$/.exec(text) ?? [];
@@ -157,8 +157,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   recordChanges: {
     label: 'Record changes',
-    meaning:
-      'whether to record the time and author of each key change, and to archive writes with the backups for point-in-time restore',
+    meaning: 'whether to record who changed each key and when (also required for point-in-time restore)',
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
@@ -166,14 +165,14 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'site (such as a data center) to which leadership moves automatically when it is safe',
-    forms: 'a value of the host label "site", or off',
+    meaning: 'preferred site (such as a data center) for the leader',
+    forms: 'a site name, such as east for the hosts labelled site=east, or off',
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
   },
   tlsSans: {
     label: 'Additional names',
-    meaning: 'additional names that clients use to reach the nodes, such as the name of a load balancer',
+    meaning: 'names to add to the TLS certificates of the nodes, such as the name of a load balancer',
     forms: `up to ${MOST_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
     isList: true,
     read: (text) => {

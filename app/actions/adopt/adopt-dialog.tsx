@@ -60,13 +60,14 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       {added.length > 0 && (
         <p>
           These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen, then
-          adopt the cluster again to fetch the certificates from these hosts.
+          adopt the cluster again so that this console can copy their nodes' certificates.
         </p>
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
           The CA key is not on this console, so you cannot reconfigure, upgrade, restore or recover the cluster, or
-          issue certificates. Export the key from a console that has it, and import it here.
+          issue certificates. Export the key from a console that has it, then choose “Import a CA key from another
+          console” in the Fleet menu.
         </p>
       )}
     </div>

@@ -101,8 +101,8 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         ))}
         {periods.length === 0 && (
           <li className="px-3 py-1.5 text-faint">
-            No periods can be restored. A point-in-time restore needs archived writes, and Synod archives writes only
-            while the “Record changes” setting is on.
+            No periods can be restored. You can restore only to a time when “Record changes” was on in the cluster's
+            settings.
           </li>
         )}
       </ul>

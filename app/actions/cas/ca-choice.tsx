@@ -35,7 +35,9 @@ export function CaChoice({ value, onChange, canKeep = false }: Props) {
         ]}
         onChange={({ target }) => onChange(target.value === OWN ? null : target.value || undefined)}
       />
-      <p className="mt-1 text-xs text-faint">Add intermediate CAs under “Company CAs” in the Fleet menu.</p>
+      <p className="mt-1 text-xs text-faint">
+        To use your company's intermediate CA, first add it under “Company CAs” in the Fleet menu.
+      </p>
       <FailureNote failure={error} className="mt-2" />
     </div>
   );

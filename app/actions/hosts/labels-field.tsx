@@ -7,7 +7,7 @@ export function LabelsField({ text, onChange }: { text: string; onChange: (text:
     <TextField
       label="Labels"
       placeholder="site=a rack=r1"
-      hint="Optional. Labels identify hosts that could fail together, such as hosts in one rack."
+      hint="Optional. Synod uses labels to show whether losing a rack or site would stop writes."
       problem={typeof labels === 'string' ? labels : null}
       value={text}
       onChange={(event) => onChange(event.target.value)}

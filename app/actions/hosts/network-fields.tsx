@@ -27,7 +27,7 @@ export function NetworkFields({
 }) {
   return (
     <Fold
-      title="Other addresses for peers and clients"
+      title="Peer and client addresses"
       testId="host-network"
       startsOpen={networkFields.some((field) => form[field] !== '')}
     >

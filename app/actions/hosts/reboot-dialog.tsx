@@ -58,10 +58,14 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         onChange={(event) => setCommand(event.target.value)}
       />
       <div className="grid grid-cols-2 gap-3">
-        <TextField label="Maintenance time per host" hint="your command must finish within this time" {...turn.field} />
+        <TextField
+          label="Maintenance time per host"
+          hint="If your command takes longer, the host is not rebooted."
+          {...turn.field}
+        />
         <TextField
           label="Maximum wait"
-          hint="limits each wait: until the host can safely go down, until it boots, and until its nodes catch up"
+          hint="The operation fails if any one wait, such as for a host to boot, takes longer."
           {...wait.field}
         />
       </div>

@@ -4,7 +4,7 @@ import { TextField } from '../../ui/field.tsx';
 
 export const transports = [
   { value: 'builtin', label: "Synod's built-in SSH client" },
-  { value: 'openssh', label: "this computer's ssh, for certificates and hardware keys" },
+  { value: 'openssh', label: "this computer's ssh, for SSH certificates and hardware keys" },
 ];
 
 export function ViaField({ value, onChange }: { value: string; onChange: (via: string) => void }) {

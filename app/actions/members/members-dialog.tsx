@@ -45,7 +45,7 @@ export function MembersDialog(props: {
           accept: [
             stopsWrites && {
               label: ACCEPT_OUTAGE,
-              hint: 'Without this node, there are not enough voters for a quorum.',
+              hint: 'Without this node, the cluster has no quorum and cannot accept writes.',
             },
           ],
           ...(stopsWrites && { verb: `${run} and stop writes`, look: 'dangerSolid' }),

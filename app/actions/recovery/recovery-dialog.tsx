@@ -53,8 +53,8 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
             {found.refusals.length === 0 && <InOrder runs={found.runs} />}
             {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
               <CheckField
-                label="If the data in the nodes' memory cannot be saved, recover only the data on disk"
-                hint="A running node that has lost its files still holds data in memory, which Synod tries to save first. Without that data, you may lose more writes."
+                label="Continue even if writes that exist only in memory cannot be saved"
+                hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
                 checked={disksSuffice}
                 onChange={setDisksSuffice}
               />

@@ -21,7 +21,7 @@ export function IncidentLine({ incident }: { incident: Incident }) {
         <span className="block text-xs [overflow-wrap:anywhere] text-dim">{text}</span>
         <span className="block text-xs text-faint">
           {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)} · {duration}
-          {foundIn === 'recordings' && " · found later in the nodes' history"}
+          {foundIn === 'recordings' && ' · detected afterwards from node history'}
         </span>
         {symptoms.length > 0 && (
           <span className="mt-1 grid gap-0.5 border-l border-edge pl-2 text-xs text-dim" data-testid="symptoms">

@@ -17,7 +17,8 @@ export function AboutScreen() {
       <header>
         <h1 className="text-xl font-semibold">About Synod</h1>
         <p className="text-dim">
-          A console for Paxos clusters over SSH. Every Synod package includes these licences in the file {NOTICES_FILE}.
+          A console for Paxos clusters over SSH. Every Synod package includes the licences below in the file{' '}
+          {NOTICES_FILE}.
         </p>
       </header>
       {isError && <p role="alert">The licences could not be loaded. Reload the page while Synod is running.</p>}

@@ -35,7 +35,7 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
             <Swatch memberSlot={node.memberSlot} />
             {node.name}
             {node.nodeId === leader?.nodeId && (
-              <span className="text-xs text-faint">leader, transfers leadership first</span>
+              <span className="text-xs text-faint">leader, transfers leadership before restarting</span>
             )}
           </li>
         ))}
@@ -46,7 +46,7 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
           (left === 0
             ? 'During each restart, the cluster keeps running but cannot tolerate a node failure. '
             : `During each restart, the cluster keeps running and tolerates ${plural(left, 'node failure')}. `)}
-        If a node does not recover, the remaining nodes are not restarted.
+        If a node fails to start or catch up, the remaining nodes are not restarted.
       </p>
     </>
   );

@@ -40,7 +40,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           setFiles([]);
         }}
         title={`Remove ${removed}`}
-        description="Clusters that use this CA keep their own copy of it."
+        description="Clusters that use this CA keep working, because each has its own copy of the CA."
         verb="Remove"
         look="danger"
         confirm={{ name: removed, that: 'its key will be deleted' }}
@@ -52,7 +52,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
     <ChangeDialog
       onClose={onClose}
       title="Company CAs"
-      description="Your company's intermediate CA signs the certificates that nodes present to clients. Clients then need to trust only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
+      description="Add an intermediate CA from your company to sign the certificates that nodes present to clients. Clients then need to trust only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
       verb={way === 'import' ? 'Import' : 'Save the request'}
       closeLabel="Close"
       mayRun={way === 'request' || files.length > 0}
@@ -69,7 +69,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
               <h3 className="font-medium">{name}</h3>
               <p className="text-xs text-dim [overflow-wrap:anywhere]">
                 {signed === null
-                  ? 'The signing request is pending. When you receive the signed certificate, import it under this name.'
+                  ? "Not signed yet. Send the signing request to your company's CA, then import the signed certificate under this name."
                   : `${signed.subject}, root CA ${signed.root}, valid until ${formatDate(signed.untilUnixMs)}`}
               </p>
             </div>
@@ -112,7 +112,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Passphrase of the key, if it has one"
             type="password"
-            hint="The key is stored unencrypted on disk, in this console's state directory."
+            hint="After the import, the private key is stored unencrypted on the computer where Synod runs."
             value={passphrase}
             onChange={(event) => setPassphrase(event.target.value)}
           />

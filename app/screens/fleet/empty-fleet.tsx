@@ -55,8 +55,8 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
           you apply the plan.
         </p>
         <ul className="grid gap-1 text-xs text-faint">
-          <li>You confirm each host key. Synod refuses to connect if a host key changes.</li>
-          <li>Synod listens only on the ports that you configure for the cluster.</li>
+          <li>You confirm each host's SSH key once. If it changes, Synod refuses to connect.</li>
+          <li>On your hosts, Synod listens only on the ports that you configure.</li>
         </ul>
         <div className="mt-auto flex flex-wrap gap-2 pt-2">
           <Button needsEngine size="lg" onClick={onAddHost}>

@@ -22,7 +22,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       size="sm"
       title="Import keys"
-      description="Imports a cluster's CA key that another console exported. To manage the cluster here, also use “Adopt a cluster from its hosts”, before or after the import."
+      description="Imports a cluster's CA key that another console exported. To manage the cluster here, also choose “Adopt a cluster from its hosts” in the Fleet page's menu, before or after the import."
       verb="Import"
       runsOnEnter
       order={sealed === null || passphrase === '' ? null : { sealed, passphrase }}

@@ -58,7 +58,7 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
     >
       <p>
         The nodes on this host keep running, but any leader among them transfers its leadership. You can then shut down
-        the host without triggering an incident or alert. However, Synod still reports an outage of a whole cluster.
+        the host without triggering an incident or alert. If a cluster loses its quorum, Synod still reports that.
       </p>
       <p className="text-dim">
         Synod refuses maintenance if a cluster needs this host for its quorum. Only one host per cluster can be in
@@ -86,8 +86,8 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       run={(order) => calls.maintenance.exit.call(order)}
     >
       <p>
-        Synod waits up to a minute for the host's nodes to catch up, and ends the maintenance only if they do. Another
-        host can then enter maintenance.
+        Synod waits up to a minute for the host's nodes to catch up, and ends the maintenance only if they do. Until the
+        maintenance ends, no other host of the same cluster can enter maintenance.
       </p>
       <CheckField
         label="Force maintenance to end"

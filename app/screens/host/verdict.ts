@@ -47,7 +47,7 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
 
 const asked: Partial<Record<HostView['reachability']['state'], string>> = {
   connecting: 'Synod is connecting.',
-  hostKeyUnknown: 'The SSH host key is not confirmed yet.',
+  hostKeyUnknown: 'Synod cannot log in until you confirm the SSH host key.',
   hostKeyChanged: 'The SSH host key has changed. The host may be a different machine.',
 };
 

@@ -69,12 +69,12 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
         >
           <p className="text-dim">
             The bundle contains metrics, flight records (each node's own event history), logs, operators' actions and
-            notes, the cluster's installation plan, configurations and a report on each data directory. Private keys,
-            tokens, passwords and stored values are excluded.
+            notes, pending changes to the cluster, node configuration files and a report on each data directory. Private
+            keys, tokens, passwords and stored values are excluded.
           </p>
           <CheckField
             label="Include key names"
-            hint="Includes the names of keys that operators changed through Synod, and the key prefixes that clients used."
+            hint="Includes the names of database keys that operators changed through Synod, and the key prefixes that clients used."
             checked={keyNames}
             onChange={setKeyNames}
           />

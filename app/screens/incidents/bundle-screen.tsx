@@ -88,7 +88,7 @@ function About({ bundle }: { bundle: Bundle }) {
           <Missing texts={bundle.missing} />
         </Fold>
       )}
-      <Fold title="Versions, plan, configurations, data directories and flight records">
+      <Fold title="Versions, pending changes, and each node's configuration, data directory report and event history">
         <div className="pl-4">
           {bundle.attachments.map((one) => (
             <Fold key={one.name} title={one.name}>

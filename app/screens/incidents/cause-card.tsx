@@ -18,7 +18,7 @@ const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
 export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
   return (
-    <Card title="Cause" aside={isOfBundle && 'times in the text are in UTC'} testId="cause">
+    <Card title="Cause" aside={isOfBundle && 'times in this section are in UTC'} testId="cause">
       <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
     </Card>
   );

@@ -54,7 +54,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
         onClose={() => setAsked(null)}
         size="xl"
         title="Create a drill"
-        description="The drill is a chaos test that imitates the failures found in this period. This dialog runs the drill on a simulated cluster to compare cluster settings, so no host is affected."
+        description="The drill is a chaos test that imitates the failures found in this period. Here it is only simulated, so no host is affected. The table estimates the downtime with different cluster settings."
         buttons={[
           text !== null && {
             label: 'Save as a file',

@@ -64,7 +64,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           />
         )}
         <div className="ml-auto flex items-center gap-2">
-          {period && <CopyButton label="Copy the address of this view" text={location.href} />}
+          {period && <CopyButton label="Copy a link to this view" text={location.href} />}
           {period && <ChangesButton period={period} />}
           {period && <DrillButton period={{ ...period, ...explained }} timeZone={zone} />}
           {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}

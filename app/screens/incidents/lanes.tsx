@@ -40,7 +40,7 @@ export function Scrubber({ outline, isLive }: { outline: Outline; isLive: boolea
             className="text-accent underline"
             href={linkTo({ screen: 'cluster', clusterId: outline.clusterId, tab: 'log', slot })}
           >
-            the log at slot {formatCount(slot)}
+            Open the Paxos log at this time (slot {formatCount(slot)})
           </a>
         )}
       </span>

@@ -101,10 +101,10 @@ function ThisConsole() {
 
 const hints: Record<Permission, string> = {
   default:
-    'Notifies you when an incident starts and ends. You are asked for permission when you turn notifications on.',
+    'Notifies you when an incident starts and ends. Your browser or system asks for permission when you turn this on.',
   granted: 'Notifies you when an incident starts and ends, while the console is open.',
   denied:
-    'The browser or system blocks notifications. Allow notifications for this address in the browser or system settings, then turn this setting on.',
+    'The browser or system blocks notifications. Allow notifications from Synod in the browser or system settings, then turn this setting on.',
   absent: 'This browser does not support notifications.',
 };
 
@@ -146,7 +146,7 @@ const fields = [
   [
     'slowFactor',
     'Slow commits, multiple of usual latency',
-    'Commits count as slow when their p99 latency reaches this multiple of its usual value (the median over ten minutes).',
+    'An incident can open when p99 commit latency reaches this multiple of its usual value (the median over ten minutes).',
   ],
   ['slowFloorMs', 'Slow commits, minimum ms', 'Commits that are faster than this never open an incident.'],
 ] as const;

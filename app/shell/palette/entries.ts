@@ -75,7 +75,7 @@ export function entriesOf(
     ...(hasHosts ? [dialog({ name: 'rebootHosts' }, 'Reboot hosts', 'fleet', 'patch maintenance')] : []),
     ...(hasHosts ? [dialog({ name: 'createCluster' }, 'Create cluster', 'fleet', 'new provision deploy install')] : []),
     ...(hasHosts ? [dialog({ name: 'restore' }, 'Restore a backup into a new cluster', 'fleet')] : []),
-    ...(hasHosts ? [dialog({ name: 'adopt' }, 'Adopt a cluster found on hosts', 'fleet', 'take over')] : []),
+    ...(hasHosts ? [dialog({ name: 'adopt' }, 'Adopt a cluster', 'manage it here', 'take over found on hosts')] : []),
     dialog({ name: 'applyFile' }, 'Open a cluster file', 'fleet', 'yaml'),
     dialog({ name: 'cas' }, 'Company CAs', 'fleet'),
     dialog({ name: 'importKeys' }, 'Import a CA key from another console', 'fleet'),

@@ -26,12 +26,12 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 export const adoptCommands = [
   command('cluster adopt', {
     about:
-      "read an existing Synod cluster's configuration from its hosts, to start managing the cluster or to load changes made from another computer",
+      'start managing a Synod cluster that was created from another computer; run it again to load later configuration changes',
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
-      '--authority <SHA256:…>': 'expected fingerprint of the cluster CA, as printed by "cluster export-keys"',
+      '--authority <SHA256:…>': 'fail unless the cluster CA has this fingerprint, which "cluster export-keys" prints',
       '--yes':
-        'start managing the cluster from this computer; without this option, only show a preview and exit with code 2',
+        'save the cluster configuration on this computer; without --yes, only show what was found on the hosts and exit with code 2',
       ...clusterOption,
     },
     async run(given, client) {
@@ -84,7 +84,7 @@ export const adoptCommands = [
   }),
   command('cluster shared <cluster>', {
     about:
-      'for a cluster managed from several computers, show who is changing it and whether this computer has its latest configuration',
+      'show who is changing the cluster now, and whether this computer has missed configuration changes made from other computers',
     async run(given, client) {
       const { clusterId } = await storedCluster(client, given.cluster);
       const shared = await client.clusters.shared({ clusterId });

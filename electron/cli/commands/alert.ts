@@ -37,7 +37,7 @@ const receiverOptions = {
   '--heartbeat <url>':
     'request this URL every minute while the cluster is serving clients, so that an external monitor can alert you when the requests stop',
   '--token-stdin': {
-    about: 'read the bearer token that the receiver requires from stdin',
+    about: 'read a bearer token from stdin, and use it to authenticate to the receiver',
     conflicts: ['mail', 'tokenFile'],
   },
   '--token-file <file>': { about: 'file with the bearer token that the receiver requires', conflicts: ['mail'] },
@@ -58,7 +58,7 @@ export const alertCommands = [
     about: 'add an alert receiver: Alertmanager, a webhook, email or a heartbeat URL',
     options: { ...receiverOptions, ...whyOption },
     notes: `
-URLs are treated as secrets. To read a URL from stdin, specify "-" in place of the URL. Teams,
+To keep a secret URL out of your shell history, specify "-" and pass the URL on stdin. Teams,
 Discord and Google Chat are recognised by their URLs. Other webhooks receive Alertmanager's
 payload, with an additional "text" field that Slack and Mattermost display.`,
     prepare: (given) => receiverIn(given),
@@ -107,13 +107,13 @@ payload, with an additional "text" field that Slack and Mattermost display.`,
         parse: duration(silenceBounds),
       },
       '--end': { about: 'end the silence now', conflicts: ['for'] },
-      '--host <host>':
-        'silence only alerts about this host and its node, including the warning about reduced fault tolerance while that node is down; cluster outages are still reported',
+      '--host <host>': 'silence only the alerts caused by this host or its node; cluster outages are still reported',
       ...whyOption,
     },
     notes: `
-When the silence expires, any remaining problems are reported. During a silence, the nodes
-still request heartbeat URLs, and still notify you when an earlier alert is resolved.`,
+When the silence expires, any remaining problems are reported. If an alert was sent before the
+silence began, you are still notified when it is resolved. Heartbeats ("alert add --heartbeat")
+continue during a silence.`,
     prepare(given) {
       if (given.for === undefined && !given.end) throw new UsageError('specify --for DURATION, or --end');
     },
@@ -130,7 +130,8 @@ still request heartbeat URLs, and still notify you when an earlier alert is reso
         parse: duration(alertAfterBounds),
       },
       '--console-url <url>': {
-        about: 'console URL that alerts link to, or "off" to link to the desktop application',
+        about:
+          'make the links in alerts open the web console at this URL; with "off", they open the desktop application',
         parse: consoleUrl,
       },
       ...whyOption,

@@ -29,7 +29,7 @@ const scopeOptions = {
   ...options,
 };
 const enableOptions = {
-  '--password-stdin': 'if the root user has to be created, read its password from stdin',
+  '--password-stdin': 'read a password for the root user from stdin; it is used only if that user does not exist yet',
   '--refuse-clients':
     'with --yes, make the change even if it denies access to clients that were active in the last hour',
   ...options,

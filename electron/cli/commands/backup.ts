@@ -37,7 +37,7 @@ import { knownByOption } from './data.ts';
 export const generationOption = {
   '--generation <number>': {
     about:
-      'use a copy of the data that the hosts kept from before a restore or recovery; "synod cluster set-aside" lists these copies and their numbers',
+      'use this copy of old data; the hosts keep a numbered copy at each restore or recovery, and "cluster set-aside" lists the copies',
     parse: wholeNumber(1, 1_000_000),
   },
 };
@@ -49,10 +49,10 @@ const listOptions = {
   ...s3Options,
 };
 const configureOptions = {
-  '--keep <ages>': `number of hourly, daily and weekly backups to keep, such as 24h,7d,4w (default: ${showKeep()})`,
+  '--keep <ages>': `backups to keep: 12h,5d,2w means 12 hourly, 5 daily and 2 weekly backups (default: ${showKeep()})`,
   '--encrypt-to <key>': repeated('encrypt backups with this public key from age-keygen; "off" disables encryption'),
   '--to <destination>':
-    'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a directory shared by all hosts, or "off" to keep backups only on the hosts',
+    'backup destination: an S3 URL (https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]), a shared directory mounted on every host, or "off" to keep backups only on the hosts',
   ...s3Options,
   '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
   '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
@@ -131,12 +131,13 @@ export const backupCommands = [
     },
   }),
   command('backup verify [file]', {
-    about: 'check one backup file, or test a restore from the bucket or directory that receives scheduled backups',
+    about:
+      'check a backup file for damage, or test a restore from the bucket or directory that receives scheduled backups',
     args: {
       file: 'backup or backup destination to verify; a destination is an S3 URL, HOST:/DIRECTORY or a local directory',
     },
     options: {
-      '--cluster <cluster>': "test a restore from this cluster's latest backup and the writes archived since then",
+      '--cluster <cluster>': 'cluster whose backups are used for the test restore',
       ...sourceOptions,
     },
     notes: `

@@ -21,12 +21,13 @@ import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../t
 import { previewedOptions } from './data.ts';
 
 const rotateOptions = {
-  '--clients': 'renew client certificates even if they are still valid for more than 30 days',
+  '--clients': 'renew all client certificates stored on this computer, not only those that expire within 30 days',
   '--authority': 'also replace the CA; certificates issued by the old CA are rejected afterwards',
   '--hold':
-    'with --authority, trust both the old and the new CA until you run this command with --finish, so that clients have time to switch certificates',
+    'with --authority, pause so that you can give clients new certificates; the nodes trust both the old and the new CA until you run --finish',
   '--finish': {
-    about: 'complete a paused CA replacement and stop trusting the old CA; give clients their new certificates first',
+    about:
+      'complete a CA replacement that --hold paused, and stop trusting the old CA; give clients their new certificates first',
     conflicts: ['hold'],
   },
   '--ca <name>': 'use this intermediate CA to sign the certificates that nodes present to clients',
@@ -44,12 +45,14 @@ export const certificateCommands = [
     options: rotateOptions,
     notes: `
 Renewal works even without a quorum or with expired certificates. Hosts that do not respond are
-skipped, so renew again when they are back. A node is restarted only if its version of Synod is
-too old to reload certificates. If the command is interrupted, run it again.
+skipped; repeat the command when they are back. A node is restarted only if its version of Synod
+is too old to reload certificates. If the command is interrupted, run it again.
 
-If the CA has expired, the command also replaces the CA. If the CA key is lost, --authority
-pauses as if you had also specified --hold. Switching to a different root CA with --own-ca or
---ca requires --authority, because clients need new certificate files.`,
+If the CA has expired, the command also replaces the CA. If you have lost the CA key, run the
+command with --authority, give clients their new certificate files, then run it with --finish.
+
+Add --authority when you switch between the cluster's own CA and a company CA, or between
+company CAs with different roots. Clients then need new certificate files.`,
     prepare({ hold, authority }) {
       if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
     },
@@ -96,7 +99,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
     options: {
       '--user <name>': {
         about:
-          'revoke the certificate issued to this user; specify "operator" to revoke the shared certificate that "cluster access" provides by default',
+          'revoke the certificate issued to this user; "operator" selects the default certificate from "cluster access"',
         conflicts: ['file'],
       },
       '--serial <hex>': {
@@ -117,7 +120,7 @@ pauses as if you had also specified --hold. Switching to a different root CA wit
   group('auth client-ca', 'manage additional CAs that are trusted only for client certificates'),
   command('auth client-ca add <files...>', {
     about:
-      'accept client certificates issued by a CA; if you pass a certificate chain, only the CA furthest from the root is trusted',
+      'accept client certificates issued by a CA; if you pass a certificate chain, only its lowest intermediate CA is trusted, not its root',
     options: previewedOptions,
     run: (given, client) =>
       changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),

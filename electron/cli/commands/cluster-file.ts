@@ -36,10 +36,9 @@ export const fileOption = {
 export const applyOptions = {
   ...fileOption,
   '--confirm <nodes>': commaList(
-    'with --file, confirm the deletion of these nodes (--yes alone does not allow deletions)',
+    'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
-  '--plan <hash>':
-    'apply exactly the changes that "cluster plan" showed with this hash; fail if that plan is out of date',
+  '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
   ...yesOption,
   ...whyOption,
 };

@@ -44,7 +44,7 @@ export const clusterCommands = [
   }),
   command('cluster unwatch <cluster>', {
     about:
-      'stop warning about client ports that are currently unreachable, such as a port that you closed on purpose; monitoring resumes once the port is reachable again',
+      'dismiss the current warnings about unreachable client ports, for example after you close a port on purpose; each port is monitored again once it is reachable',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       const { paths } = await client.probes.unwatch({ clusterId });
@@ -79,12 +79,13 @@ export const clusterCommands = [
     options: consentOptions('cluster'),
     notes: `
 If a new node is still joining the cluster, the node is not added. If a node's data was being
-moved, the node keeps whichever directory has the complete data. Settings revert to the values
-that were last applied. If both a certificate rotation and another change are unfinished, only
-the other change is abandoned. Afterwards, run "cluster apply" to update the hosts.
+moved, the node uses the old or the new directory, whichever has all the data. Changes from
+"cluster configure" that are not fully applied are discarded. A certificate rotation is
+abandoned only if it is the only unfinished change. After you abandon a change, run
+"cluster apply" to update the hosts.
 
-You can abandon "cluster destroy" as long as it has not deleted anything. If it has already
-stopped nodes, run "cluster apply" afterwards to start them. You can abandon a restore or
+You can abandon "cluster destroy" as long as it has not deleted anything. If nodes were already
+stopped, run "cluster apply" afterwards to start them. You can abandon a restore or
 recovery as long as the restored data has received no writes. When you abandon a restore or
 recovery, the nodes start immediately with their previous data.`,
     async run(given, client) {

@@ -25,7 +25,7 @@ export const consoleCommands = [
     },
   }),
   command('serve', {
-    about: 'run the console and print its address, which you can open in a browser on this computer',
+    about: 'run the console as a local web server, and print the URL to open in your browser',
     options: {
       '--port <port>': {
         about: 'port to listen on at 127.0.0.1; 0 selects a free port',
@@ -56,7 +56,8 @@ export const consoleCommands = [
     },
   }),
   command('lab status', {
-    about: 'list the test hosts on this computer, or any files and processes left behind by earlier test hosts',
+    about:
+      'list the test hosts that "lab up" started; if they are gone, list any files and processes that they left behind',
     engine: 'anew',
     run: printLab,
   }),

@@ -22,7 +22,7 @@ export const knownByOption = {
 export const readNowOptions = { ...clusterOption, ...knownByOption };
 export const identityOption = {
   '--identity <file>':
-    'secret key file (age format) for encrypted backups; needed only for compacted revisions, which Synod reads from the backups',
+    'age secret key file that decrypts your backups; specify it to read compacted revisions from encrypted backups',
 };
 export const readOptions = {
   ...readNowOptions,

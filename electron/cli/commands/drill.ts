@@ -84,7 +84,7 @@ export const drillCommands = [
       ...drillOptions,
       ...repeatOption,
       '--nodes <count>': {
-        about: `simulate this many nodes instead of an existing cluster (default if you have no cluster: ${SIMULATED_NODES})`,
+        about: `number of nodes to simulate (default: taken from your cluster, or ${SIMULATED_NODES} if you have no cluster)`,
         parse: wholeNumber(1, MAX_SIMULATED_NODES),
         conflicts: ['cluster'],
       },

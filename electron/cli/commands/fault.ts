@@ -79,7 +79,7 @@ const settingOptions = Object.fromEntries(
 const injectOptions = {
   '--partition <name>': {
     about:
-      'select the affected network links by pattern; for example, "mute" selects the outgoing links of the target nodes',
+      'apply the fault to a predefined set of links, such as all links from the target nodes ("mute") or to them ("deafen")',
     choices: partitionNames,
   },
   '--isolate <node>': 'apply the fault to all links to and from this node',
@@ -121,7 +121,7 @@ export const faultCommands = [
     options: {
       '--ttl <duration>': ttlOption(
         USUAL_PAUSE_MS,
-        `${formatDuration(LONGEST_PAUSE_MS.system)} if the node runs as a system service`,
+        `${formatDuration(LONGEST_PAUSE_MS.system)} if the node runs as a system service, otherwise ${formatDuration(LONGEST_PAUSE_MS.home)}`,
       ),
       ...clusterOption,
       ...yesOption,

@@ -21,7 +21,7 @@ export const historyCommands = [
     options: {
       '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
       '--search <words>':
-        'show only entries that contain all of these words, in their text or in the commands that were run',
+        'show only entries that contain all of these words; the commands recorded in each entry are searched too',
     },
     engine: 'reading',
     async run({ limit, search, ...given }, client) {
@@ -45,7 +45,8 @@ export const historyCommands = [
       '--metric <names>': 'print only these metrics, such as "cpuRatio,load1"',
       ...periodOptions('1h'),
       '--points <n>': { about: 'maximum number of rows', parse: wholeNumber(2, 600), default: 600 },
-      '--mean': 'when samples are merged to fit --points, print their average instead of their minimum and maximum',
+      '--mean':
+        'if there are too many samples to print, summarize each interval by its average instead of its minimum and maximum',
       '--source <source>': {
         about: "read metrics from Synod's own history or from Prometheus",
         choices: ['own', 'prometheus'],

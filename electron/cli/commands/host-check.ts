@@ -27,7 +27,7 @@ const options = {
     parse: milliseconds({ min: 10, max: 60_000 }),
   },
   '--fix <check>':
-    'fix a reported problem, given its name in the "check" column; shows the commands and asks before running them as root',
+    'fix the problem that the named check found; Synod shows the repair commands and asks before running them as root',
   ...yesOption,
 };
 type CheckOptions = Values<typeof options>;

@@ -30,7 +30,7 @@ export const healthCommand = command('host health [hosts...]', {
   args: { hosts: 'hosts to show in detail (default: a summary of all hosts)' },
   options: {
     '--accept-drives':
-      'accept the current state of drives, storage paths and network interfaces as normal; later health checks compare against this state',
+      'treat the current state of drives, storage paths and network interfaces as normal, for example to clear the alert about a drive that you removed',
   },
   engine: 'none',
   run(given) {

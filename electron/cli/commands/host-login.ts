@@ -118,11 +118,12 @@ export const loginCommands = [
     about: "change a host's name, address or login, and update the clusters that use the host",
     options: { '--name <name>': 'new name for the host', ...loginOptions, ...yesOption },
     notes: `
-New SSH settings are accepted only if the host presents the same host key as before. If you
-change an address that a node uses, nodes must restart, so the command asks for confirmation.
+Synod tests new SSH settings by logging in, and rejects them if the host key has changed.
+If you change an address that a node uses, Synod asks before it restarts the cluster's nodes.
 To reset a peer, client or listen address, set it to "default". If the command is interrupted, run
 "synod cluster apply CLUSTER" to complete the change.
-Exit codes: 1 refused, failed or partly done; 2 preview only, or some nodes are not updated yet.`,
+Exit code 1 means that the change was rejected or failed, possibly partway through.
+Exit code 2 means that you did not confirm the change, or that some nodes are not updated yet.`,
     prepare({ flags }) {
       if (flags.every((flag) => flag === '--yes' || flag === '--fingerprint'))
         throw new UsageError('specify what to change, for example with --address');

@@ -55,14 +55,17 @@ export const hostCommands = [
       }
     },
   }),
-  group('host maintenance', 'allow one host of a cluster to go down without triggering incidents or alerts'),
+  group('host maintenance', 'prepare a host for planned downtime, so that it triggers no incidents or alerts'),
   command('host maintenance enter <host>', {
-    about:
-      'put a host into maintenance: transfer leadership to other hosts and silence alerts about this host; the command fails if a cluster would lose its quorum or already has a host in maintenance',
+    about: 'move cluster leadership away from a host and silence its alerts, so that you can shut it down',
+    notes: `
+The command fails if a cluster would lose its quorum without this host.
+Only one host of a cluster can be in maintenance at a time.`,
     options: {
       '--for <duration>': { about: 'time until the maintenance expires (default: 1h)', parse: duration(turnBounds) },
       '--wait <duration>': {
-        about: 'if a cluster cannot spare the host yet, keep trying for this long (default: 0s)',
+        about:
+          'how long to keep trying if maintenance cannot start yet, for example because another host is in maintenance (default: 0s)',
         parse: duration(turnWaitBounds),
       },
       ...whyOption,
@@ -95,11 +98,12 @@ export const hostCommands = [
       '--run <command>': 'run this command as root on each host before rebooting it',
       '--for <duration>': {
         about:
-          'how long each host may stay in maintenance, with its alerts silenced; also the timeout for the --run command (default: 1h)',
+          'silence the alerts of each host for at most this long; the --run command has the same time limit (default: 1h)',
         parse: duration(turnBounds),
       },
       '--wait <duration>': {
-        about: 'timeout for each step that waits for a host or its nodes (default: 15m)',
+        about:
+          'how long to wait at each step: for a host to enter maintenance, for it to boot, and for its nodes to catch up (default: 15m)',
         parse: duration(rebootWaitBounds),
       },
       '--allow-degraded': 'reboot even if a node on another host is down, as long as each cluster keeps its quorum',
@@ -122,7 +126,7 @@ on which you run the command is never rebooted.`,
   command('host remove <host>', {
     about: 'remove a host from Synod; the host must have no nodes',
     options: {
-      '--gone': 'treat the host as permanently lost; Synod will never clean up the files of its former nodes',
+      '--gone': 'remove a permanently lost host, even though Synod could not delete the files of its former nodes',
       ...consentOptions('host'),
     },
     async run(given, client) {

@@ -17,7 +17,8 @@ export const bundleCommands = [
       ...clusterOption,
       ...periodOptions('15m'),
       ...outOption,
-      '--key-names': 'include the names of keys that operators changed, and the key prefixes that clients used',
+      '--key-names':
+        'include the names of keys that operators changed, and the key prefixes in client traffic statistics',
       '--replace-addresses': 'replace addresses and machine names with address-1, address-2, …',
     },
     prepare(given) {

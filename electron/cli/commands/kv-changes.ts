@@ -47,7 +47,7 @@ const pickOptions = {
 const targetOptions = {
   '--revision <number>': 'revision or revisions to revert; for example, 341-350+352 means 341 to 350, and 352',
   '--to <time>':
-    'revert the changes made since this time: a relative time (15m), a time of day (14:02), or a date and time',
+    'go back to this time by reverting later changes: a relative time (15m), a time of day (14:02), or a date and time',
   ...pickOptions,
 };
 
@@ -104,16 +104,17 @@ export const keyChangeCommands = [
     },
   }),
   command('kv undo [prefix]', {
-    about:
-      'preview and revert key changes by writing the previous values back; keys that were changed again later are skipped, and the command is safe to repeat',
+    about: 'preview and revert key changes by writing the previous values back',
+    notes: `
+A key is skipped if it was modified again after the changes that you are reverting.
+It is safe to run the command again.`,
     args: {
-      prefix:
-        "revert only keys with this prefix ('' for all keys); if you use --to, you must specify a prefix or --match",
+      prefix: "revert only keys with this prefix ('' for all keys); required with --to, unless you use --match",
     },
     options: {
       ...targetOptions,
       '--seen <revision>':
-        'do not revert changes made after this revision; Synod adds this option to the command that it suggests after a preview or an interruption',
+        'keep changes made after this revision; you need not set this yourself, because Synod includes it in the commands that it suggests',
       ...identityOption,
       ...previewedOptions,
     },

@@ -59,9 +59,9 @@ export const keyCommands = [
   }),
   command('kv put <key> [value]', {
     about:
-      'create or update a key; to update a key, pass its revision from "kv get" to --seen; an updated key keeps its lease',
+      'create or update a key; an update requires --seen with the revision that "kv get" prints, and keeps any lease on the key',
     args: {
-      value: 'value to write (default: read from stdin); a final newline is removed only if stdin is a terminal',
+      value: 'value to write (default: read from stdin); piped input is stored unchanged, including any final newline',
     },
     options: { ...clusterOption, ...seenOption, ...whyOption },
     async prepare({ key, value, seen, sudoPasswordStdin }) {

@@ -23,7 +23,7 @@ const node = 'name, ID or host of the node';
 const changeOptions = {
   ...yesOption,
   '--confirm <node>':
-    'name of the node that you expect to remove, replace or move; the command fails if the name does not match (does not imply --yes)',
+    'safety check: fail unless the node being removed, replaced or moved has this name (does not imply --yes)',
   '--accept-outage': { about: 'included in --yes', isHidden: true },
   ...whyOption,
 };
@@ -59,7 +59,7 @@ export const memberCommands = [
       ...newNodeOptions,
       '--standard-data-dir': {
         about:
-          "when replacing a node on the same host, use the default data directory (see --data-dir) instead of the old node's",
+          "store the new node's data under ~/.synod or /var/lib/synod (see --data-dir), even if the old node used a custom directory",
         conflicts: ['dataDir'],
       },
     },

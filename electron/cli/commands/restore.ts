@@ -38,7 +38,7 @@ const restoreOptions = {
   ...asNewOptions,
   ...momentOptions,
   '--bump-revision <number>': {
-    about: 'amount to add to the highest known revision, so that clients do not see the revision go backwards',
+    about: 'number of revisions to skip ahead, so that clients do not see the revision go backwards after the restore',
     default: String(USUAL_REVISION_BUMP),
   },
   ...sourceOptions,
@@ -55,13 +55,13 @@ export const restoreCommands = [
   command('cluster restore [file]', {
     about: 'restore a backup or a point in time into an existing or new cluster',
     args: {
-      file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; with --at or --revision, optionally the directory or S3 URL where the backups are stored',
+      file: 'backup to restore: a file from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list" (not needed with --at or --revision; see below)',
     },
     options: restoreOptions,
     notes: `
 The command verifies the backup, then restores keys, leases, users and roles. A restore raises
-the revision and compacts the history, so that clients reload their data. If the command is
-interrupted, run it again.
+the revision and compacts the history, so watching clients get a "compacted" error and must read
+their keys again. If the command is interrupted, run it again.
 
 --at and --revision perform a point-in-time restore: this computer replays the log of writes
 that the cluster has archived with its backups. "backup list" shows the periods that can be
@@ -75,8 +75,8 @@ Exit code 2 means that you did not confirm, so nothing was changed.
 
 With --name and --hosts, the backup is restored into a new cluster with a new ID and new
 certificates. For a new cluster, --bump-revision 0 keeps the backup's revision and history. If
-a restore into a new cluster is interrupted, you can resume it with "cluster create", without
-specifying the backup file again.`,
+a restore into a new cluster is interrupted, "cluster create" can also resume it, and does not
+need the backup file.`,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)
@@ -124,17 +124,17 @@ specifying the backup file again.`,
     },
   }),
   command('cluster undo-restore <cluster>', {
-    about: 'roll a cluster back to the data that it had before a restore or recovery',
+    about: 'roll a cluster back to the data that it had before the last restore or recovery',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
-      'Like a restore, this command raises the revision and keeps the replaced data on the hosts.\nExit code 2 means that you did not confirm, so nothing was changed.',
+      'The current data stays on the hosts, so you can undo the rollback too. The revision is raised,\nso that clients do not see it go backwards.\nExit code 2 means that you did not confirm, so nothing was changed.',
     run: ({ generation = null, ...given }, client) =>
       restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
   }),
   command('cluster set-aside <cluster>', {
     about: 'list the old data that was kept on the hosts when a restore or recovery replaced it',
     options: {
-      '--delete': 'permanently delete this old data from the current members of the cluster',
+      '--delete': "delete the old data from the cluster's current hosts; you can then no longer roll back to it",
       ...inPlaceOptions,
     },
     prepare(given) {
@@ -158,7 +158,7 @@ specifying the backup file again.`,
     about: 'recover a cluster that has permanently lost a majority of its nodes',
     options: {
       '--without <nodes>': commaList(
-        'nodes to leave out of the recovered cluster (the writes on their disks are normally still recovered)',
+        'nodes to leave out of the recovered cluster (Synod still tries to recover writes from their disks)',
       ),
       '--accept-loss': 'allow a recovery that leaves the cluster empty or with outdated data (see below)',
       ...inPlaceOptions,
@@ -167,15 +167,15 @@ specifying the backup file again.`,
 The command reads the disks of the remaining nodes and shows which data may be lost. The nodes
 on reachable hosts then resume service with the same endpoints and certificates. The data from
 before the recovery stays on the hosts (see "cluster set-aside"). The recovered cluster rejects
-any node that was left out of the recovery. If the nodes disagree about which writes were
-committed, the disks of the nodes listed in --without are ignored.
+any node that was left out of the recovery. If Synod cannot tell which of two nodes with
+conflicting logs is right, pass one of them to --without; its data is then not used.
 
 If no remaining node has the current data, --accept-loss lets the cluster start empty or with
 older data; restore a backup afterwards. If a node is still running after its files were deleted,
 Synod tries to save the data from that node's memory. If saving fails, --accept-loss lets the
 recovery continue without that data.
 
-If a lost host comes back during the recovery, before any new write is accepted, Synod cancels the
+If a lost host comes back during the recovery and no client has written yet, Synod cancels the
 recovery, and the nodes return to their previous data. If the command is interrupted, run it again
 to continue, or run "cluster abandon" to cancel the recovery.
 Exit code 2 means that you did not confirm, so nothing was changed.`,

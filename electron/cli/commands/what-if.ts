@@ -27,7 +27,7 @@ import { findIncident, timeZone } from './incident.ts';
 
 const variantsOption = {
   '--with <changes>': repeated(
-    `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (default: try more nodes, other timeouts and other leaders)`,
+    `settings to change in the simulation, such as nodes=5,election-timeout=1s; the available settings are ${variantKeys.join(', ')} (by default, Synod simulates more nodes, other timeouts and other leaders)`,
   ),
 };
 

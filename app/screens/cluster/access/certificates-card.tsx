@@ -23,15 +23,18 @@ import { formatDate } from '../../../words/format.ts';
 const replacements = {
   none: null,
   interrupted: 'A certificate replacement was interrupted. Choose Replace to resume it.',
-  paused: 'Give clients their new certificate files, then choose Replace to finish replacing the CA.',
-  keepsFormer: 'Give clients their new certificate files, then choose Replace to finish replacing the CA.',
-  superseded: 'Another console started replacing the CA.',
+  paused: 'Give clients the new files listed under “Connect a client”, then choose Replace to finish replacing the CA.',
+  keepsFormer:
+    'Give clients the new files listed under “Connect a client”, then choose Replace to finish replacing the CA.',
+  superseded: 'Another console started replacing the CA. Finish the replacement there.',
 };
 
 const authorityKeys = {
   copied: 'Exports the CA key for another console, encrypted with a passphrase.',
-  onlyHere: <span className="font-medium text-warn">This computer has the only copy of the CA key.</span>,
-  missing: 'The CA key is not on this computer. Import the key, or replace the certificates.',
+  onlyHere: (
+    <span className="font-medium text-warn">This computer has the only copy of the CA key. Export a backup copy.</span>
+  ),
+  missing: 'The CA key is not on this computer. Import it from the Fleet menu, or choose Replace to create a new CA.',
 };
 
 export function CertificatesCard({ cluster }: { cluster: ClusterView }) {

@@ -28,7 +28,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     <ChangeDialog
       onClose={onClose}
       title={`Export the CA key of ${cluster.name}`}
-      description="Export the CA key for another console, or in case this computer is lost. A console with the CA key can change the cluster's settings and members, and issue certificates. If the cluster has an intermediate CA, the exported file also contains that CA's key."
+      description="Export the CA key to back it up or to use it on another console. A console with the CA key can change the cluster's settings and members, and issue certificates. If the cluster has an intermediate CA, the exported file also contains that CA's key."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}

@@ -35,8 +35,8 @@ function Renew(props: ClusterDialogProps) {
       order={{ authority, hold, clients }}
     >
       <p>
-        Gives the nodes new keys and certificates. The nodes load them without restarting. The replacement needs no
-        quorum and works even if the certificates have expired. By default, client certificates are replaced only if
+        Synod gives the nodes new keys and certificates. The nodes load them without restarting. The replacement needs
+        no quorum and works even if the certificates have expired. By default, client certificates are replaced only if
         they expire within 30 days. If an earlier replacement was interrupted, Synod resumes it.
       </p>
       <CheckField
@@ -56,7 +56,7 @@ function Renew(props: ClusterDialogProps) {
         }}
       />
       <CheckField
-        label="Pause while both CAs are trusted"
+        label="Pause while the old and new CAs are both trusted"
         hint="Distribute the new certificate files to clients during the pause. Then finish the replacement here."
         checked={hold}
         disabled={!authority}
@@ -90,7 +90,7 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
       </p>
       <CheckField
         label="All clients have their new files: stop trusting the old CA"
-        hint="With this option, clients that still use old certificates are refused. Without it, the old CA stays trusted, and Synod only updates hosts that do not have the new certificates yet."
+        hint="With this option, clients that still use old certificates are refused. Without it, the old CA stays trusted, and Synod only installs the new certificates on hosts that still lack them."
         checked={finish}
         onChange={setFinish}
       />
@@ -115,7 +115,7 @@ function ReplaceLost(props: ClusterDialogProps) {
       </p>
       <Sentences
         items={[
-          'Afterwards, adopt the cluster again on every other console that manages it. The new CA is recorded in the audit log.',
+          'Afterwards, adopt the cluster again on every other console that manages it. The audit log records that you replaced the CA.',
         ]}
         tone="warning"
       />
@@ -158,15 +158,15 @@ function Rotation(
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
         <p className="mt-1 text-xs text-faint">
-          If the selected CA has a different root than the current one, clients must switch to the new root. In that
-          case, you must replace the cluster's own CA too.
+          If your choice changes the root CA that clients must trust, select “Replace the CA too” when you start the
+          replacement. Then give every client its new certificate files.
         </p>
       </Fold>
       {isEarlier && (
         <>
           <p>
-            The nodes run an older release, so they must restart at each stage of the replacement. The nodes restart one
-            by one, or all together if their certificates have expired.
+            This cluster runs an old Synod release that must restart to load certificates, so each node may restart
+            several times. The nodes restart one by one, or all together if their certificates have expired.
           </p>
           <InTurn cluster={cluster} />
         </>

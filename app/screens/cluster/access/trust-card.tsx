@@ -50,7 +50,8 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
         {ca?.hasKey === false && (
           <span className="font-medium text-warn">
             {' '}
-            The intermediate CA's key is not on this computer. Import the key to renew the certificates that it signed.
+            The intermediate CA's key is not on this computer. You cannot renew the nodes' client-facing certificates
+            until you import that key.
           </span>
         )}
       </p>
@@ -58,7 +59,7 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
         <WorkRow
           title="Trust another CA"
           verb="Add"
-          said="Accepts client certificates from another CA. Certificates from that CA cannot be used to authenticate as a node or a console."
+          said="Lets clients connect with certificates from another CA. Certificates from that CA cannot be used to authenticate as a node or a console."
           testId="client-ca-add"
           onClick={() => onWish('addClientCa')}
         />
@@ -164,7 +165,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         <CertificateFilesField
           multiple
           label="The CA's certificate"
-          hint="If the file contains a chain, only the CA furthest from the root is trusted."
+          hint="If the file contains a chain, only the lowest intermediate CA is trusted, not the CAs above it."
           onChange={setFiles}
         />
       )}

@@ -159,7 +159,7 @@ function NamedList<Row extends { name: string }>(props: {
           {rows.length === 0 && <p className="text-dim">No {noun} matches.</p>}
           {rows.length > MOST_ROWS && (
             <p className="pt-2 text-xs text-faint">
-              Use the filter to find the other {formatCount(rows.length - MOST_ROWS)}.
+              {plural(rows.length - MOST_ROWS, noun)} not shown. Use the filter to narrow the list.
             </p>
           )}
         </ScrollRegion>

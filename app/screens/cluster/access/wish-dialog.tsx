@@ -227,8 +227,8 @@ function PreviewedChange(
             {callers.length > 0 && <Callers callers={callers} />}
             {isTurnedOn && runs.length > 0 && objections.refusals.length + callers.length === 0 && (
               <p>
-                Synod has no record of client requests in the last hour. Once authentication is on, every client must
-                authenticate as a user.
+                Synod has no record of client requests in the last hour, so it cannot tell which clients would be
+                refused. Once authentication is on, every client must authenticate as a user.
               </p>
             )}
             <Objections {...objections} />

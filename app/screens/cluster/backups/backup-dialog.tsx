@@ -34,7 +34,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
     <ChangeDialog
       onClose={onClose}
       title={generations ? `Back up ${name} as it was before a restore or recovery` : `Back up ${name}`}
-      description={`${generations ? 'Synod copies the earlier data from the hosts' : 'Synod downloads the backup from one node'} while the cluster keeps running.`}
+      description={`${generations ? 'Synod downloads the replaced data from the hosts' : 'Synod downloads the backup from one node'} while the cluster keeps running.`}
       verb="Back up"
       asksWhy
       mayRun={!isThere || force}
@@ -47,7 +47,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         label="File"
         hint={
           file === named
-            ? 'Only you can read the file. Keep the .backup extension so that the restore dialog lists the file.'
+            ? 'The file permissions allow only you to read it. Keep the .backup extension so that the restore dialog lists the file.'
             : `The backup is saved as ${file}.`
         }
         problem={problem}

@@ -51,14 +51,14 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Point-in-time restore"
               verb="Restore"
               danger
-              said="Restores the data to a time or revision that you choose, using a backup and the archived log of later writes."
+              said="Restores the data to a time or revision that you choose, by replaying archived writes on top of a backup."
               testId="backup-restore-moment"
               onClick={() => setMomentOpen(true)}
             />
             <WorkRow
               title="Recover from a lost majority"
               verb="Recover"
-              said="Shows which data is on the surviving disks, then restarts the cluster without the lost nodes."
+              said="Restarts the cluster without the lost nodes. Before you confirm, Synod shows which data has survived."
               danger
               testId="members-recover"
               onClick={() => askRecovery(cluster.clusterId)}

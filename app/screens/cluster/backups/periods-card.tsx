@@ -26,14 +26,16 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
   return (
     <Card
       title="Recovery point"
-      aside="data that can be restored from the backup destination alone"
+      aside="what you can restore if only the backup destination survives"
       testId="restorable"
     >
       <p className="text-dim">Data at risk if all hosts are lost: {isCurrent ? <Cost loss={loss} /> : <Unknown />}</p>
       <Problems cluster={cluster} />
       {couldSendLog(cluster) && (
         <div className="mt-2 flex items-center gap-2">
-          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} Point-in-time restore requires the archived log.</p>
+          <p className="min-w-0 flex-1 text-dim">
+            {WITHOUT_LOG} Otherwise, you cannot restore to a time between backups.
+          </p>
           <Button needsEngine onClick={() => openClusterDialog('recordChanges', cluster.clusterId)}>
             Record changes…
           </Button>

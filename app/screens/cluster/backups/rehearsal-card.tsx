@@ -43,8 +43,8 @@ function Last({ succeeded, failed, isOutdated }: LastRehearsals) {
       )}
       {isOutdated && (
         <p className="text-warn">
-          Rehearse again. The last successful result no longer applies, because it predates a restore, a recovery, or a
-          change of backup destination or encryption keys.
+          Rehearse again. Since the last successful rehearsal, the cluster has been restored or recovered, or its backup
+          settings have changed.
         </p>
       )}
       {succeeded === null && <p className="text-dim">This console has no record of a successful test restore.</p>}

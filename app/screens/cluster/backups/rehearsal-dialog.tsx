@@ -29,7 +29,7 @@ export function RehearsalDialog({ cluster, onClose }: { cluster: ClusterView; on
       open
       onClose={onClose}
       title={`Rehearse a restore of ${name}`}
-      description="Downloads the latest backup and the archived log of later writes, restores them on this computer as a test, and verifies the checksums. The downloaded data is then deleted."
+      description="Downloads the latest backup and any writes archived after it, restores them on this computer as a test, and verifies the checksums. The downloaded data is then deleted."
       buttons={[
         { label: isFetching ? 'Cancel' : 'Close', onClick: onClose },
         {

@@ -58,7 +58,7 @@ export function GoBackDialog({ cluster, onClose, generation }: ClusterDialogProp
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
-      title={`Roll back ${cluster.name} to earlier data`}
+      title={`Roll back a restore or recovery of ${cluster.name}`}
       verb="Roll back"
     />
   );

@@ -106,8 +106,8 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
           run={(order) => calls.backups.test.call(order)}
         >
           <p>
-            A node takes a scheduled backup now, sends it to the backup destination if one is set, and reads it back.
-            Then every other node checks that it can read the destination too.
+            One node takes a backup now, sends it to the backup destination if one is set, and reads it back. Then the
+            other nodes check that they can read the destination too.
           </p>
         </ChangeDialog>
       )}
@@ -175,7 +175,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
     >
       <TextField
         label="Keep"
-        hint="How many hourly, daily and weekly backups to keep, such as 24h,7d,4w. The three newest backups are also kept."
+        hint="For example, 24h,7d,4w keeps 24 hourly, 7 daily and 4 weekly backups. The three newest backups are also kept."
         problem={keep === null ? `enter ${KEEP_FORMS}` : null}
         value={ages}
         onChange={(event) => setAges(event.target.value)}
@@ -184,7 +184,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       <TextField
         label="Backup destination"
         placeholder="none: on the hosts only"
-        hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a directory on a network share that every host mounts, such as NFS."
+        hint="For S3, enter https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]. For a network share such as NFS, enter a directory that every host mounts."
         problem={store?.error?.issues[0]?.message}
         value={place}
         onChange={(event) => setPlace(event.target.value)}

@@ -34,8 +34,8 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
       {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
       {found?.generations.length === 0 && (
         <p className="py-2 text-dim">
-          No earlier data was found. When you restore a backup into this cluster, the data that it replaces is kept and
-          listed here.
+          No data from before a restore or recovery was found. When you restore a backup into this cluster, the data
+          that it replaces is kept and listed here.
         </p>
       )}
       <ul>
@@ -53,7 +53,7 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
           <WorkRow
             title="Save as a backup"
             verb="Save"
-            said="Saves the earlier data that you select to a backup file on this computer. The cluster keeps running."
+            said="Saves the data from before a restore or recovery to a backup file on this computer. The cluster keeps running."
             testId="set-aside-save"
             onClick={() => setOpen('save')}
           />

@@ -102,8 +102,8 @@ function PeriodLine({ period }: { period: Period | undefined }) {
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low. For each
-      five-second interval, a node stores only the top three rows of each table below.{' '}
+      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low, because each
+      node keeps only the three busiest entries per table for every five seconds.{' '}
       <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
         Show the last minute
       </Button>

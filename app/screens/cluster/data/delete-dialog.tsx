@@ -28,8 +28,8 @@ export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void 
     >
       <p>
         <b className="font-mono [overflow-wrap:anywhere]">{key}</b> ({formatBytes(seen.valueBytes)}) was last written at
-        revision {formatCount(seen.modRevision)}. The key's last value can still be read and restored until the history
-        is compacted.
+        revision {formatCount(seen.modRevision)}. The key's last value can still be read and restored after you delete
+        it, until the history is compacted.
       </p>
     </ChangeDialog>
   );

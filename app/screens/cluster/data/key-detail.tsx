@@ -111,7 +111,7 @@ export function KeyDetail(props: {
         ) : (
           <p className="text-dim">
             This key does not exist. No earlier value was found in the history
-            {history.data?.unread && ' that was searched'}.
+            {history.data?.unread && ', but part of the history was not searched'}.
           </p>
         ))}
       {shown !== null && newest !== undefined && earlier !== undefined && (

@@ -20,7 +20,7 @@ export function every(ms: number): (query: { state: { data: unknown; error: Erro
 
 /** Shared by the dialogs that write a key. */
 export const keyChange = {
-  note: 'The request is refused if the key has changed since you read it.',
+  note: 'If another client changes this key first, your change is refused.',
   testId: 'key-change',
   asksWhy: true,
 };

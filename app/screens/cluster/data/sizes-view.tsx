@@ -69,8 +69,7 @@ export function SizesView(source: Source) {
             {formatBytes(sizes.total.bytes)} in {plural(sizes.total.keys, 'key')}
           </span>
           <span className="ml-auto truncate">
-            Keys and values at revision {formatCount(sizes.revision)}. Earlier versions of keys also count towards the
-            quota.
+            Sizes at revision {formatCount(sizes.revision)}. They exclude history, which also counts towards the quota.
           </span>
           <IconAction label="Recalculate" needsEngine disabled={isFetching} onClick={() => void refetch()}>
             <RotateCw aria-hidden className="size-3.5" />

@@ -86,7 +86,7 @@ function DrillDialog({
 }: ClusterDialogProps & { given: GivenDrill; runs: number }) {
   const repeats =
     runs > 1
-      ? ` The drill runs ${runs} times, but stops at the first run that does not pass. Each run makes its own random choices of nodes and timing.`
+      ? ` The drill runs ${runs} times, but stops at the first run that does not pass. If the drill picks nodes or times at random, they can differ between runs.`
       : '';
   return (
     <ChangeDialog
@@ -108,7 +108,7 @@ function DrillDialog({
           accept: [
             commandsOf(preview).length > 0 && {
               label: 'Allow these commands',
-              hint: 'The commands run under your account on this computer, or as the SSH user on a host. Synod cannot check what they do.',
+              hint: 'Commands on this computer run under your account, and commands on a host run as its SSH user. Synod cannot check what they do.',
             },
             preview.stopsWrites !== null && { label: 'Accept that writes stop' },
           ],

@@ -72,7 +72,7 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
   return (
     <Card
       title="Results over time"
-      aside="colour shows the run's overall verdict; click a bar to open its report"
+      aside="each bar is a run, coloured by its verdict; click one to open its report"
       testId="drill-trends"
     >
       <Table

@@ -69,7 +69,7 @@ function LiveFigures({ operationId }: { operationId: string }) {
         <KeyFigure term="Longest write downtime">{formatDuration(live.writeGapMs)}</KeyFigure>
         <KeyFigure term="Writes">{formatCount(live.writes)}</KeyFigure>
         <KeyFigure term="Failed requests">{formatCount(live.errors)}</KeyFigure>
-        <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'data is checked at the end'}>
+        <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'lost writes are counted at the end'}>
           {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
         </KeyFigure>
       </KeyFigureRow>

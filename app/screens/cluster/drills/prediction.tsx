@@ -67,7 +67,7 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
               className="justify-self-start"
               onClick={() => setRepeated(wanted > 1 ? null : { subject, done: 0 })}
             >
-              {wanted > 1 ? 'Stop simulating' : `Simulate all ${runs} seeds`}
+              {wanted > 1 ? 'Stop simulating' : `Simulate all ${runs} runs`}
             </Button>
           )}
           <Writes {...data.prediction} />

@@ -64,7 +64,7 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
         <p className="px-1 text-dim">
           Select a slot (a log position) to see its value, the nodes that store it, and the quorum that chose
           (committed) it.
-          {shown > 0 && ' The slot below was the newest when you opened this tab:'}
+          {shown > 0 && ' Until you select one, a recent slot is shown:'}
         </p>
       )}
       {shown > 0 && <SlotDetailCard clusterId={clusterId} slot={shown} />}

@@ -71,8 +71,8 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   if (decidedBetween === null)
     return (
       <p className="text-dim">
-        It is unknown when this log entry was committed: the log has no timestamps, and this console was not running at
-        the time.
+        The commit time of this log entry is unknown. Synod estimates commit times from this console's metrics, which do
+        not cover this entry.
       </p>
     );
   const { afterUnixMs, byUnixMs } = decidedBetween;
@@ -139,8 +139,8 @@ function Value({ value }: { value: ShownValue }) {
     case 'stopEntry':
       return (
         <p>
-          This log entry changes the cluster's membership to version {value.configId}. From the next entry on, the
-          members are{' '}
+          This log entry changes the cluster's list of members (the new list is version {value.configId}). From the next
+          entry on, the members are{' '}
           {value.members.map(({ name, role }) => (role === 'voter' ? name : `${name} (learner)`)).join(', ')}.
         </p>
       );

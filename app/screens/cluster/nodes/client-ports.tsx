@@ -60,8 +60,8 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
       </div>
       {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
         <div className="mt-2 flex flex-wrap items-center gap-3 text-sm text-dim">
-          If you blocked the failing connections on purpose, Synod can stop reporting them. Monitoring of a connection
-          resumes once it works again.
+          If you blocked the connections marked ✕ on purpose, Synod can ignore them. Each connection is ignored only
+          until it works again.
           <Button needsEngine disabled={unwatch.isPending} onClick={() => unwatch.mutate({ clusterId })}>
             Ignore the failing connections
           </Button>

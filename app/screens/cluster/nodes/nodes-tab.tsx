@@ -46,7 +46,7 @@ const rows: readonly { kind: MembersKind; title: string; verb: string; said: str
     kind: 'add',
     title: 'Add a node',
     verb: 'Add',
-    said: 'The new node copies the data first, and votes once it has caught up.',
+    said: 'The new node copies the database first, and becomes a voting member once it has caught up.',
   },
   {
     kind: 'replace',

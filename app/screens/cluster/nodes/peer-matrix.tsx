@@ -14,7 +14,7 @@ import { isDown } from '../topology/links.ts';
 export function PeerMatrix({ cluster }: { cluster: ClusterView }) {
   const isCurrent = useEngineReached();
   return (
-    <Card title="Connections" aside="round-trip time; time since the last contact if disconnected">
+    <Card title="Connections" aside="round-trip times; a broken link (✕) shows its last contact">
       <div className="overflow-x-auto">
         <table className="w-full border-separate border-spacing-1">
           <TableHead

@@ -18,7 +18,7 @@ const keyTips = {
   missing: {
     cause: 'The CA key is not on this computer.',
     nextStep:
-      'You can still read data and take backups over SSH. To change the cluster, import the key or create a new CA.',
+      'You can still read data and take backups over SSH. To change the cluster, import the CA key on the Fleet page, or create a new CA.',
     label: 'New CA…',
     dialog: 'rotate',
   },

@@ -84,7 +84,7 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
     >
       <TextField
         label="Report a problem after"
-        hint="A node that is down is reported only after six times this delay, so that a restart does not cause an alert."
+        hint="To allow for restarts, a node must be down six times as long: if you enter 10s, it is reported after 60s."
         problem={typeof afterMs === 'number' ? null : afterMs.message}
         value={after}
         onChange={(event) => setAfter(event.target.value)}
@@ -114,7 +114,7 @@ const meanings: Readonly<Record<Kind, string>> = {
   webhook: 'The nodes post to a chat tool, or to any service that accepts the Alertmanager webhook format.',
   mail: 'The nodes send an email when a problem starts and another when it is resolved.',
   heartbeat:
-    'A node requests this URL once per minute while the cluster is serving clients. Use a service that notifies you when the requests stop, so that you are alerted even if all hosts fail.',
+    'A node requests this URL once per minute while the cluster is serving clients. Enter the URL of a monitoring service that notifies you when the requests stop, so that you are alerted even if all hosts fail.',
 };
 
 const formats = [
@@ -224,8 +224,8 @@ export function ProxyDialog(props: ClusterDialogProps) {
       change={proxy === undefined ? null : { kind: 'proxy', proxy }}
     >
       <p>
-        The nodes reach webhooks, Alertmanager, heartbeats and S3 through this proxy. The proxy is never used for email
-        or for traffic between nodes.
+        The nodes reach webhooks, Alertmanager, heartbeat URLs and S3 through this proxy. The proxy is never used for
+        email or for traffic between nodes.
       </p>
       <TextField label="URL" hint="http://HOST:PORT; leave empty for no proxy" {...field('url')} />
       <TextField label="Except for" hint={EXCEPTION_FORMS} {...field('except')} />

@@ -103,7 +103,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
           verb="End"
           change={{ kind: 'silence', forMs: null, hostId: asked.hostId }}
         >
-          <p>Any remaining problems are reported immediately.</p>
+          <p>The nodes immediately send alerts for any problems that still exist.</p>
         </AlertChangeDialog>
       )}
     </Card>

@@ -10,7 +10,7 @@ import { WorkRow } from '../../../ui/work-row.tsx';
 import { ProxyDialog } from './alert-dialogs.tsx';
 
 const NO_WAY_BACK =
-  'The cluster has accepted large writes (for example, over 1.5 MiB). You can no longer downgrade it to a Synod release that does not support such writes.';
+  'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
 
 export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const [isProxyOpen, setProxyOpen] = useState(false);

@@ -85,8 +85,9 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
     >
       {cluster.hasUnrecordedMembers && (
         <p>
-          The cluster's membership was changed outside this console. If an etcd client made the change, apply this plan
-          to update Synod's saved list of members.
+          The cluster's membership was changed outside this console. If the change was made with an etcd client such as
+          etcdctl, apply this plan to update Synod's list of members. If it was made in another console, adopt the
+          cluster again instead.
         </p>
       )}
       {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}

@@ -81,7 +81,7 @@ function UpgradeCard() {
   return (
     <Card title="Upgrade" aside={<RunbookLink runbook="upgrade-gone-wrong" isShort />}>
       <p>
-        This console installs release <span className="font-mono text-xs">{release}</span>.{' '}
+        This console comes with node release <span className="font-mono text-xs">{release}</span>.{' '}
         <span className="text-dim">
           To upgrade nodes that run a different release, click Review next to Plan, then apply the plan. The nodes are
           upgraded one by one.

@@ -60,7 +60,7 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
           ) : shared.behind === null ? (
             <Line icon={<CircleCheck aria-hidden className="mt-0.5 size-4 text-ok" />}>
               {shared.record === null
-                ? 'The hosts do not yet store a description of this cluster for other consoles to read. Synod writes it the next time you change the cluster.'
+                ? 'The next time you change this cluster, Synod will save its list of nodes and settings on the hosts, so that other consoles can manage it too.'
                 : 'This console knows about the latest change to the cluster.'}
             </Line>
           ) : (
@@ -100,7 +100,9 @@ function LockLine({ shared }: { shared: SharedRecord }) {
     return (
       <Line icon={<LockOpen aria-hidden className="mt-0.5 size-4 text-ok" />}>
         No console is changing the cluster
-        {lock === null ? '.' : `. An earlier operation left a lock on ${lock.host}, but the lock has expired.`}
+        {lock === null
+          ? '.'
+          : `. An earlier operation left a lock on ${lock.host}, but the lock has expired and blocks nothing.`}
       </Line>
     );
   const by = lock.owner === null ? 'an unknown console' : lock.owner.who;
@@ -108,8 +110,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock.state === 'foreign')
     return (
       <Line icon={<TriangleAlert aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        Synod cannot change the cluster, because an unexpected file or directory on {lock.host} is in the place of
-        Synod's lock file. Inspect it, then remove it. If you attempt a change, the error message shows the path.
+        Changes to the cluster will fail, because an unknown file or directory on {lock.host} has the same path as
+        Synod's lock. The error message of a failed change shows this path. Check what is there, then remove it.
       </Line>
     );
   return (
@@ -117,8 +119,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
       <b className="font-semibold">
         {lock.state === 'own' ? 'This console is changing the cluster' : `${by} is changing the cluster`}
       </b>
-      {what}. A lock on {lock.host} blocks other changes, and expires in {lock.leftSeconds} s unless the operation
-      renews it.
+      {what}. Wait for this operation to finish before you make another change. If it was interrupted, its lock on{' '}
+      {lock.host} expires in {lock.leftSeconds} s.
     </Line>
   );
 }

@@ -47,7 +47,7 @@ function NoIncident({ clusterId }: { clusterId: string }) {
     <p className="truncate text-faint">
       No known incidents, but{' '}
       <a href={formatRoute({ screen: 'incidents', clusterId })} className="text-accent underline">
-        some periods have not been searched for incidents
+        parts of the cluster's history have not been searched
       </a>
       .
     </p>

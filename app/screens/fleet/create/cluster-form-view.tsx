@@ -68,7 +68,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
             label="Additional trusted client CAs"
             hint={
               fields.clientCas.length === 0
-                ? 'If a file contains a certificate chain, only the CA furthest from the root is trusted.'
+                ? 'If a file contains a chain (root CA → intermediate CA), the nodes trust only the lowest CA, not the root.'
                 : `Files chosen: ${fields.clientCas.length}.`
             }
             onChange={(clientCas) => set({ clientCas })}

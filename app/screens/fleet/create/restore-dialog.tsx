@@ -76,9 +76,9 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <>
             <PlanView plan={plan} />
             <p className="text-dim">
-              In addition to the steps in the plan, Synod sends the data from{' '}
-              {kind === 'moment' ? moment.replayed?.name : source.picked?.from} to each host. Synod recomputes the plan
-              when the restore starts, so the steps may differ if a host has changed.
+              The plan creates the new cluster. Synod also copies the data from{' '}
+              {kind === 'moment' ? moment.replayed?.name : source.picked?.from} to each host. If a host changes before
+              you click Restore, Synod adjusts the plan automatically.
             </p>
           </>
         ),

@@ -198,7 +198,7 @@ function reasonOf({ host, told, isHeard }: Pick<HostRowProps, 'host' | 'told' | 
       {told.alsoOf.length > 0 && (
         <span className="name text-faint">
           {' '}
-          {listed(told.alsoOf)} {told.alsoOf.length === 1 ? 'is' : 'are'} the same computer as this host.
+          This also affects {listed(told.alsoOf)}, which {told.alsoOf.length === 1 ? 'is' : 'are'} on the same computer.
         </span>
       )}
     </>

@@ -48,7 +48,7 @@ export function ImportHostsDialog(props: {
       onClose={props.onClose}
       size="lg"
       title="Import hosts"
-      description="Imports hosts from a file on the computer where Synod runs, with their users, keys and jump hosts. Nothing is changed on the hosts."
+      description="Reads hosts and their SSH settings from ~/.ssh/config or an Ansible inventory, on the computer where Synod runs. Nothing is changed on the hosts."
       verb={`Import ${plural(chosen.length, 'host')}`}
       formButton={{ label: 'Type an address instead…', look: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}

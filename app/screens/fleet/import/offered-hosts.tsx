@@ -90,7 +90,8 @@ export function OfferedHosts(props: Choosing & { label: string; whenEmpty: strin
             {matching.length === 0 && <p className="px-3 py-1.5 text-dim">No host matches.</p>}
             {matching.length > MOST_SHOWN && (
               <p className="border-t px-3 py-1.5 text-dim">
-                The list omits {plural(matching.length - MOST_SHOWN, 'other host')}. Use the filter to find a host.
+                There is no room to list {plural(matching.length - MOST_SHOWN, 'more host')}. Use the filter to find a
+                host.
               </p>
             )}
           </fieldset>

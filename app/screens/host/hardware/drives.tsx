@@ -71,7 +71,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         <ChangeDialog
           onClose={() => setOpen(false)}
           size="sm"
-          title={`Accept the current values of the drives and network interfaces of ${host.name}?`}
+          title={`Accept the current state of ${host.name}'s hardware as normal?`}
           verb="Accept"
           testId="accept-drives"
           order={{ hostId: host.hostId }}
@@ -80,10 +80,9 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
         >
           <p>
-            Synod detects hardware changes by comparing the current values with values that it saved earlier. If you
-            accept, the current values replace the saved values, both in this console and on the host's nodes. Alerts
-            about reduced speeds and about missing drives, storage paths and network links are then resolved. Existing
-            defects remain listed under Findings.
+            From now on, Synod will compare this host's drives and network interfaces with their current state. This
+            resolves alerts about reduced link speeds, and about missing drives, storage paths and network links.
+            Existing defects remain listed under Findings.
           </p>
         </ChangeDialog>
       )}

@@ -24,7 +24,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       onClose={onClose}
       size="lg"
       title={`Change the connection to ${before.name}`}
-      description="The new SSH settings must connect to the same machine. Synod verifies this by comparing the host key."
+      description="Synod tests the new SSH settings first, and refuses them if they lead to a different machine."
       verb="Change"
       testId="host-change-run"
       order={changed && { ...changed, ...(fingerprint !== '' && { fingerprint }) }}
@@ -56,7 +56,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
-        hint="Leave this empty unless Synod reports an unknown host key."
+        hint="Normally left empty. If Synod reports an unknown host key, enter the key's fingerprint here to trust it."
         value={fingerprint}
         onChange={(event) => setFingerprint(event.target.value.trim())}
       />

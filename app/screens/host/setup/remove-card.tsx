@@ -53,7 +53,7 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
       look="danger"
       testId="host-remove-run"
-      confirm={isGone && { name: host.name, that: 'Synod will leave its files on the host' }}
+      confirm={isGone && { name: host.name, that: "Synod's files will remain on the host" }}
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
       run={(order, { confirmName }) =>
         calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))

@@ -205,7 +205,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
     await here.at('not-applied').waitFor({ state: 'detached' });
     await here.at('maintain-restart').click();
-    await here.shown(here.dialog, /leader, transfers leadership first/);
+    await here.shown(here.dialog, /leader, transfers leadership before restarting/);
     await here.at('work-run').click();
     await here.dialog.getByRole('button', { name: 'Stop', exact: true }).click();
     await here.shown(here.dialog.getByTestId('operation-state'), /unknown/);

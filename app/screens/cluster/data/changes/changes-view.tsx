@@ -177,7 +177,7 @@ function NotRecording({ cluster }: { cluster: ClusterView }) {
       <p className="min-w-0 flex-1">
         {cluster.name} does not record the time and author of changes. However, you can still list and undo changes.{' '}
         {isPending
-          ? '“Record changes” is turned on, but takes effect only when you apply it to the nodes.'
+          ? '“Record changes” is turned on, but the nodes do not have this setting yet. Review the plan to apply it.'
           : 'To record the time and author, turn on “Record changes”.'}
       </p>
       <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'settings', clusterId)}>

@@ -66,7 +66,7 @@ export function UndoDialog(props: {
       size="lg"
       cluster={cluster}
       onClose={props.onClose}
-      title={form === null ? 'Undo' : 'Undo the changes since a time'}
+      title={form === null ? 'Undo' : 'Undo recent changes'}
       verb="Undo"
       note="The changes are undone with new writes, which you can also undo. If a key changes after this preview, the undo skips it."
       testId="undo-run"
@@ -83,7 +83,7 @@ export function UndoDialog(props: {
           mayRun: plan.total > 0,
           confirm: form !== null &&
             question?.prefix === '' &&
-            plan.total > 0 && { name: cluster.clusterName, that: 'the undo is not limited to a key prefix' },
+            plan.total > 0 && { name: cluster.clusterName, that: 'the undo can affect any key in the cluster' },
         }),
         render: (preview) => <Preview {...{ preview, clusterId }} />,
       }}
@@ -149,10 +149,12 @@ function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: stri
       )}
       {same > 0 && (
         <p className="text-dim">
-          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} already in the earlier state and will be skipped.
+          {plural(same, 'key')} will be skipped, because the undo would not change {same === 1 ? 'it' : 'them'}.
         </p>
       )}
-      {plan.total + same + keysLeft(tallies) === 0 && <p className="text-dim">No matching key was changed.</p>}
+      {plan.total + same + keysLeft(tallies) === 0 && (
+        <p className="text-dim">There are no matching changes to undo.</p>
+      )}
       <Sentences tone="warning" items={warnings} />
     </>
   );
@@ -175,7 +177,7 @@ function Standing({ ended }: { ended: Ended | null }) {
       {(failure === null || (failure.kind === 'engine' && last !== null)) && (
         <output data-testid="undo-standing">
           {last?.outcome ?? 'Writing…'}
-          {failure && ' More keys may have been written than are shown here.'}
+          {failure && ' The request that failed may have written more keys.'}
         </output>
       )}
       {isComplete && <Sentences tone="warning" items={leftAlone(last.tallies)} />}

@@ -64,7 +64,7 @@ export function ExportDialog(
         <Sentences
           tone="warning"
           items={[
-            'The export ignores your search and includes every key with this prefix. To export deleted keys, first set “At revision” to a revision at which they still existed.',
+            'The export ignores your search and includes every key with the prefix above. To export deleted keys, first set “At revision” to a revision at which they still existed.',
           ]}
         />
       )}

@@ -48,7 +48,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       {(failure === null || (failure.kind === 'engine' && standing !== null)) && (
         <output data-testid="import-standing">
           {standing?.outcome ?? 'Writing…'}
-          {failure && ' More keys may have been written than are shown here.'}
+          {failure && ' The request that failed may have written more keys.'}
         </output>
       )}
       <FailureNote failure={failure} />

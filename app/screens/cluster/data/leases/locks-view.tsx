@@ -24,7 +24,7 @@ const words = {
   label: 'Locks and elections',
   filter: 'Filter by name',
   nothing:
-    'No client holds a lock or leads an election. Synod finds locks and elections by looking for keys that end in their lease ID, which is how etcd clients name them.',
+    'No client holds a lock or leads an election. Synod recognises only keys named NAME/LEASE_ID, such as those that etcdctl lock and etcdctl elect create.',
   count: (total: number) => (total === 1 ? '1 lock or election' : `${formatCount(total)} locks and elections`),
 };
 const icons = { lock: Lock, election: Crown };
