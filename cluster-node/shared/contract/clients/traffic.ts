@@ -1,6 +1,7 @@
 /** Who called a node in a period, and for which keys: bounded lists, and how those of several periods or nodes become one. */
 import * as z from 'zod';
 import {
+  applicationOf,
   type ClientUsage,
   type Counts,
   clientKey,
@@ -23,6 +24,7 @@ const prefixSchema = z.string().nullable();
 /** Rows of each ranking that a node lists, and that it records. */
 export const LISTED_ROWS = 20;
 export const RECORDED_ROWS = 3;
+export const OTHER_ADDRESSES = '*';
 
 const requestSchema = z.object({
   /** From its end to the end of the period. */
@@ -57,6 +59,11 @@ export type Compactions = z.infer<typeof compactionsSchema>;
 export const trafficSchema = trafficListsSchema.extend({
   atUnixMs: z.number(),
   spanMs: z.number(),
+  /**
+   * For each application, the sum of its clients that did not fit into `clients`, under `OTHER_ADDRESSES`. Missing if all
+   * fit, and for nodes of earlier releases.
+   */
+  unlisted: z.array(clientUsageSchema).optional(),
   /** Missing if there were none, and for nodes of earlier releases. */
   compactions: z.array(compactionsSchema).optional(),
   /** Watches and reads that failed because their revision was compacted. Missing in the same cases. */
@@ -138,6 +145,17 @@ function worstOf(requests: readonly NotedRequest[], by: (request: NotedRequest) 
   return merged(ranked(requests, by), kindOf, (worst) => worst);
 }
 
+/** An application with many addresses can cause most of the load although few of its clients are listed. */
+function topClients(parts: readonly Traffic[], most: number): Pick<Traffic, 'clients' | 'unlisted'> {
+  const all = mergeClients(parts.flatMap(({ clients }) => clients));
+  const listed = new Set(topOf(all, most));
+  const rest = all.flatMap((row) =>
+    listed.has(row) || !applicationOf(row) ? [] : { ...row, address: OTHER_ADDRESSES },
+  );
+  const unlisted = topOf(mergeClients([...parts.flatMap((part) => part.unlisted ?? []), ...rest]), most);
+  return { clients: [...listed], ...(unlisted.length > 0 && { unlisted }) };
+}
+
 /** Adds up periods of one node. Each ranking keeps `most` rows. */
 export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
   const inOrder = parts.toSorted((a, b) => a.atUnixMs - b.atUnixMs);
@@ -152,7 +170,7 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
   return {
     atUnixMs,
     spanMs: atUnixMs - fromUnixMs,
-    clients: topOf(mergeClients(inOrder.flatMap(({ clients }) => clients)), most),
+    ...topClients(inOrder, most),
     methods: topOf(
       merged(methods, ({ method }) => method, addUsage),
       most,

@@ -14,7 +14,7 @@ export const MOST_REQUEST_BYTES = 10 * 2 ** 20;
 export const DEFAULT_CONNECTIONS = 2048;
 
 /** Addresses that every host has: loopback, and all interfaces. */
-export const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
+const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
 
 /** The value of a host's label, such as the name of its site. */
 export const labelValueSchema = z

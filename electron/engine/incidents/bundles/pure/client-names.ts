@@ -24,6 +24,7 @@ export function withoutClientNames(facts: Facts): Facts {
   const clean = (traffic: Traffic): Traffic => ({
     ...traffic,
     clients: traffic.clients.map(disguised),
+    ...(traffic.unlisted && { unlisted: traffic.unlisted.map(disguised) }),
     ...(traffic.holdings && { holdings: traffic.holdings.map(disguised) }),
     ...(traffic.compactions && { compactions: traffic.compactions.map(disguised) }),
     slowest: traffic.slowest.map(ofRequest),

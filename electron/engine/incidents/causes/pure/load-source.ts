@@ -7,7 +7,11 @@ import {
   isConsole,
   type Usage,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import {
+  OTHER_ADDRESSES,
+  rankings,
+  type Traffic,
+} from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { trafficIn } from './culprits.ts';
@@ -43,7 +47,7 @@ export function mainSource<One extends Client>(
   const named = rows.filter(({ address }) => address !== '');
   for (const [application, same] of Map.groupBy(named, (row) => applicationOf(row) || row.address)) {
     if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
-    const main = same.find((row) => by(row) >= 0.8 * total(same, by));
+    const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
   }
   return null;
@@ -56,14 +60,18 @@ export function sourceOfRise(
   by: (row: Usage) => number,
   minRiseRatio = MIN_RISE_RATIO,
 ): Source | null {
-  const before = trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS));
-  const now = trafficIn(nodes, period);
+  const before = withUnlisted(trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS)));
+  const now = withUnlisted(trafficIn(nodes, period));
   const usual = new Map(before.clients.map((row) => [clientKey(row), (by(row) * now.spanMs) / before.spanMs]));
   const rise = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
   if (total(now.clients, rise) < minRiseRatio * total(now.clients, by)) return null;
   const usualTotal = before.spanMs > 0 ? (total(before.methods, by) * now.spanMs) / before.spanMs : 0;
   const source = mainSource(now.clients, rise, total(now.methods, by) - usualTotal);
   return source && !isRetrying(source) ? source : null;
+}
+
+function withUnlisted(traffic: Traffic): Traffic {
+  return { ...traffic, clients: [...traffic.clients, ...(traffic.unlisted ?? [])] };
 }
 
 /** Most of its requests failed because the cluster was unavailable, so their number is an effect. */

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Usage } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { Holding } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { mergeTraffic, RECORDED_ROWS } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { withoutClientNames } from '../../../bundles/pure/client-names.ts';
 import { explain } from '../explain.ts';
 import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
@@ -240,4 +241,15 @@ test('a writer is not blamed for a quota that fell', () => {
   suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6 });
   record(20, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
   expect(advised()).toEqual([]);
+});
+
+test('an application that floods from more addresses than are recorded is named, except in a bundle', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const pods = Array.from({ length: 100 }, (_, pod) =>
+    sent('crawler', 'KV/Put', { address: `10.1.0.${pod}`, calls: { ok: 500 } }),
+  );
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), ...pods]);
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  expect(advised()).toEqual(['limitClient crawler 100']);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
 });
