@@ -56,7 +56,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
     'To remove the lab (the trial hosts on this computer), choose “Remove the trial cluster” in the Fleet menu.',
   ],
   backUpFromNode: [
-    "To back up one node's copy of the data, choose that node as the backup's “Content” under",
+    "To back up one node's copy of an earlier generation, run `synod cluster backup CLUSTER --to FILE --as-known-by NODE --generation N`. To back up its current data, choose the node as the backup's “Content” under",
     'backups',
   ],
   scheduleBackups: ['To schedule backups, click “Turn on” under', 'backups'],

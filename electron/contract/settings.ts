@@ -157,7 +157,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   recordChanges: {
     label: 'Record changes',
-    meaning: 'whether to record who changed each key and when (also required for point-in-time restore)',
+    meaning: 'whether to record who changed each key and when, and to archive writes for point-in-time restore',
     forms: 'on or off',
     choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
@@ -165,7 +165,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   leaderSite: {
     label: 'Leader site',
-    meaning: 'preferred site (such as a data center) for the leader',
+    meaning: 'site (such as a data center) to which Synod moves the leader whenever that is safe',
     forms: 'a site name, such as east for the hosts labelled site=east, or off',
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,

@@ -139,7 +139,7 @@ function FilePlanView({ plan }: { plan: FilePlan }) {
       ))}
       {newHosts.length > 0 && (
         <section aria-label="New hosts">
-          <h3 className="mb-1 text-xs font-semibold text-dim">Hosts to add to the fleet</h3>
+          <h3 className="mb-1 text-xs font-semibold text-dim">Hosts to add to the fleet (not checked yet)</h3>
           <ul className="rounded-lg border border-line bg-bg">
             {newHosts.map(({ name: host, login, fingerprint }) => (
               <li key={host} className="border-line px-3 py-1.5 [overflow-wrap:anywhere] not-first:border-t">

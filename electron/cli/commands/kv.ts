@@ -59,7 +59,7 @@ export const keyCommands = [
   }),
   command('kv put <key> [value]', {
     about:
-      'create or update a key; an update requires --seen with the revision that "kv get" prints, and keeps any lease on the key',
+      'create or update a key; an update requires --seen with the "written at" revision that "kv get" prints, and keeps any lease on the key',
     args: {
       value: 'value to write (default: read from stdin); piped input is stored unchanged, including any final newline',
     },

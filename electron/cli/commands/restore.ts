@@ -124,7 +124,7 @@ need the backup file.`,
     },
   }),
   command('cluster undo-restore <cluster>', {
-    about: 'roll a cluster back to the data that it had before the last restore or recovery',
+    about: 'roll a cluster back to the data that it had before a restore or recovery (by default, the last one)',
     options: { ...generationOption, ...inPlaceOptions },
     notes:
       'The current data stays on the hosts, so you can undo the rollback too. The revision is raised,\nso that clients do not see it go backwards.\nExit code 2 means that you did not confirm, so nothing was changed.',

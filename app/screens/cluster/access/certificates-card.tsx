@@ -26,7 +26,8 @@ const replacements = {
   paused: 'Give clients the new files listed under “Connect a client”, then choose Replace to finish replacing the CA.',
   keepsFormer:
     'Give clients the new files listed under “Connect a client”, then choose Replace to finish replacing the CA.',
-  superseded: 'Another console started replacing the CA. Finish the replacement there.',
+  superseded:
+    'Another console started replacing the CA. Finish the replacement there, or choose Replace if that console is lost.',
 };
 
 const authorityKeys = {

@@ -44,7 +44,7 @@ function Last({ succeeded, failed, isOutdated }: LastRehearsals) {
       {isOutdated && (
         <p className="text-warn">
           Rehearse again. Since the last successful rehearsal, the cluster has been restored or recovered, or its backup
-          settings have changed.
+          destination or encryption keys have changed.
         </p>
       )}
       {succeeded === null && <p className="text-dim">This console has no record of a successful test restore.</p>}

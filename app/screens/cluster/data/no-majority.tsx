@@ -77,8 +77,8 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
         Too few nodes respond to form a majority, so the current data is unknown.
       </h2>
       <p className="text-dim">
-        Writes are impossible until a majority responds. You can read from a single node, but its data may be stale. The
-        node with the highest log index has the newest data.
+        Writes are impossible until a majority responds. You can read from a single node, but its data may be stale. Of
+        the nodes below, the one with the highest log index has the newest data.
       </p>
       <ul className="grid gap-1.5">
         {alive.map((node) => (
