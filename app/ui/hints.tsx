@@ -18,7 +18,7 @@ const MEMBERS: Hint = ['To add, replace, move or remove a node, go to', 'nodes']
 const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   showPlan: PLAN,
   applyPlan: PLAN,
-  continueChange: ['To finish an interrupted restore or recovery, start it again under', 'backups'],
+  continueChange: ['To finish the interrupted operation, start it again. Restores and recoveries are under', 'backups'],
   showSetAside: ['To see the data kept from before a restore or recovery, go to “Data set aside” under', 'backups'],
   abandonChange: ['To abandon the change, click “Abandon” under', 'settings'],
   testAlerts: ['To see and test where alerts are sent, go to', 'alerts'],

@@ -16,7 +16,7 @@ interface Parts {
 export class LocalReaders {
   readonly #parts: Parts;
   #hasNewRead = false;
-  #isReported = false;
+  #lastReport = false;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #dueAtMs = Number.NEGATIVE_INFINITY;
 
@@ -27,7 +27,7 @@ export class LocalReaders {
   /** Call this for a serializable read or a new watcher. */
   onRead(): void {
     this.#hasNewRead = true;
-    if (!this.#isReported) this.#report(true);
+    if (!this.#lastReport) this.#report(true);
   }
 
   /** Call this often; `nowMs` is monotonic. */
@@ -40,7 +40,7 @@ export class LocalReaders {
   }
 
   #report(hasLocalReaders: boolean): void {
-    this.#isReported = hasLocalReaders;
+    this.#lastReport = hasLocalReaders;
     this.#parts.report(hasLocalReaders);
   }
 }

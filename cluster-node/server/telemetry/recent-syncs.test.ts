@@ -16,10 +16,20 @@ it('only pauses during the current slow syncs are reported', () => {
   const syncs = new RecentSyncs();
   for (const pauseMs of [700, 5]) {
     syncs.record(1);
-    syncs.recordPause(9000);
+    syncs.recordPause(9000, 0);
     syncs.record(2000);
-    syncs.recordPause(pauseMs);
+    syncs.recordPause(pauseMs, 0);
     syncs.record(2000);
     expect(syncs.pauseMs).toBe(pauseMs);
   }
+});
+
+it('an old pause is forgotten although the syncs stay slow', () => {
+  const syncs = new RecentSyncs();
+  for (const tookMs of [2000, 2000]) syncs.record(tookMs);
+  syncs.recordPause(700, 0);
+  syncs.recordPause(1, 10_000);
+  expect(syncs.pauseMs).toBe(700);
+  syncs.recordPause(1, 20_000);
+  expect(syncs.pauseMs).toBe(1);
 });

@@ -5,12 +5,15 @@ import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 const SLOW_FOR_MS = 3000;
 /** After this long without a sync, the speed of the disk is unknown. */
 const IDLE_MS = 15_000;
+/** An older pause does not explain the current syncs. */
+const PAUSE_COUNTS_MS = 15_000;
 
 export class RecentSyncs {
   #count = 0;
   #totalMs = 0;
   #lastAtMs = 0;
   #pauseMs = 0;
+  #pausedAtMs = 0;
 
   record(tookMs: number): void {
     const isSlow = tookMs >= SLOW_SYNC_MS;
@@ -20,11 +23,14 @@ export class RecentSyncs {
     else this.#pauseMs = 0;
   }
 
-  recordPause(pauseMs: number): void {
-    if (this.#count > 0) this.#pauseMs = Math.max(this.#pauseMs, pauseMs);
+  recordPause(pauseMs: number, nowMs: number): void {
+    const isOld = nowMs - this.#pausedAtMs > PAUSE_COUNTS_MS;
+    if (this.#count === 0 || (pauseMs < this.#pauseMs / 2 && !isOld)) return;
+    this.#pauseMs = pauseMs;
+    this.#pausedAtMs = nowMs;
   }
 
-  /** The longest pause of the event loop since the syncs became slow. */
+  /** The latest long pause of the event loop while the syncs were slow. */
   get pauseMs(): number | undefined {
     return this.slowMs === undefined ? undefined : this.#pauseMs;
   }

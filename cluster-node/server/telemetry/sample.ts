@@ -62,7 +62,7 @@ export class NodeMeters {
   onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
     const lagMs = Math.max(0, this.tally.onTick(nowMs, tickMs, syncingForMs));
     this.#lag.record(lagMs);
-    this.recentSyncs.recordPause(lagMs);
+    this.recentSyncs.recordPause(lagMs, nowMs);
   }
 
   /** Percentiles of the interval since the previous call. */

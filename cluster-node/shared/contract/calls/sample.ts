@@ -111,7 +111,7 @@ const nodeClaimsSchema = z.object({
   writePendingMs: z.number().min(0).optional(),
   /** What a sync takes, while the node finds its disk slow. */
   slowSyncMs: z.number().min(0).optional(),
-  /** The longest pause of the event loop during those syncs. Missing for nodes of earlier releases. */
+  /** The latest long pause of the event loop during those syncs. Missing for nodes of earlier releases. */
   slowSyncPauseMs: z.number().min(0).optional(),
   /**
    * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the

@@ -58,7 +58,12 @@ export async function clientTraffic(
     ? recorded(parts, members, { ...period, clusterId: about.clusterId })
     : Promise.all(members.map((member) => lastMinute(parts, member))));
   const known = counted.flatMap(({ traffic }) => traffic ?? []);
-  const { atUnixMs, spanMs, ...lists } = mergeNodesTraffic(
+  const {
+    atUnixMs,
+    spanMs,
+    unlisted: _,
+    ...lists
+  } = mergeNodesTraffic(
     counted.map(({ traffic }) => traffic ?? []),
     LISTED_ROWS,
   );

@@ -26,7 +26,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
     shortage: member.service?.shortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
-    pauseMs: sample?.eventLoopLagMs ?? undefined,
+    pauseMs: sample?.slowSyncPauseMs ?? sample?.eventLoopLagMs ?? undefined,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };
 }

@@ -244,3 +244,10 @@ describe('with mutual TLS', () => {
     await expect(call(client, put, putOf('a', '1'))).rejects.toMatchObject({ code: 14 });
   });
 });
+
+test.for([false, true])('only a serializable read asks for immediate decision notices (%s)', async (serializable) => {
+  const node = new SingleMachinePort();
+  const method = { path: '/etcdserverpb.KV/Range', request: pb.RangeRequest, response: pb.RangeResponse };
+  await call(connect(await serve(node)), method, pb.RangeRequest.create({ key: Buffer.from('a'), serializable }));
+  expect(node.localReads).toBe(Number(serializable));
+});

@@ -29,6 +29,8 @@ const MAX_ADVISED_RATE = 100;
 
 type Row = Traffic['clients'][number];
 
+const ownerOf = (client: Client) => applicationOf(client) || client.address;
+
 export interface Source<One extends Client = Row> {
   /** Selects it in a limit. */
   readonly name: string;
@@ -45,7 +47,7 @@ export function mainSource<One extends Client>(
   whole = 0,
 ): Source<One> | null {
   const named = rows.filter(({ address }) => address !== '');
-  for (const [application, same] of Map.groupBy(named, (row) => applicationOf(row) || row.address)) {
+  for (const [application, same] of Map.groupBy(named, ownerOf)) {
     if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
     const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
@@ -62,15 +64,28 @@ export function sourceOfRise(
 ): Source | null {
   const before = withUnlisted(trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS)));
   const now = withUnlisted(trafficIn(nodes, period));
-  const usual = new Map(before.clients.map((row) => [clientKey(row), (by(row) * now.spanMs) / before.spanMs]));
-  const rise = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
+  const rise = riseOf(before, now, by);
   if (total(now.clients, rise) < minRiseRatio * total(now.clients, by)) return null;
   const usualTotal = before.spanMs > 0 ? (total(before.methods, by) * now.spanMs) / before.spanMs : 0;
   const source = mainSource(now.clients, rise, total(now.methods, by) - usualTotal);
   return source && !isRetrying(source) ? source : null;
 }
 
-function withUnlisted(traffic: Traffic): Traffic {
+/** Traffic that only moves between the addresses of one application is not an increase. */
+function riseOf(before: Traffic, now: Traffic, by: (row: Usage) => number): (row: Row) => number {
+  const scaled = (row: Row) => (by(row) * now.spanMs) / before.spanMs;
+  const usual = new Map(before.clients.map((row) => [clientKey(row), scaled(row)]));
+  const gain = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
+  const [earlier, later] = [Map.groupBy(before.clients, ownerOf), Map.groupBy(now.clients, ownerOf)];
+  return (row) => {
+    const rows = later.get(ownerOf(row)) ?? [];
+    const net = total(rows, by) - total(earlier.get(ownerOf(row)) ?? [], scaled);
+    return net > 0 && gain(row) > 0 ? (gain(row) * net) / total(rows, gain) : 0;
+  };
+}
+
+/** Adds the totals of the clients that are not listed individually. */
+export function withUnlisted(traffic: Traffic): Traffic {
   return { ...traffic, clients: [...traffic.clients, ...(traffic.unlisted ?? [])] };
 }
 
@@ -92,7 +107,9 @@ export const requestRate = ({ rows }: Source, period: Period) =>
 /** A tenth of the rate at which it was served. `fix` continues "Then". */
 export function adviceToLimit(source: Source | null, period: Period, fix: string): Advice {
   if (source === null)
-    return advice(`The source is unknown. Look for it in the client list. Then ${fix}.`, { kind: 'showClients' });
+    return advice(`The responsible client is unknown. Look for it in the client list. Then ${fix}.`, {
+      kind: 'showClients',
+    });
   if (source.rows.some(isConsole))
     return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);

@@ -17,7 +17,15 @@ import { type IndexedFacts, isCurrent, type NodeFacts, type Sample } from './fac
 import { during, episodesOf, lengthOf, periodOf, widened } from './periods.ts';
 import { total } from './statistics.ts';
 import { times } from './words.ts';
-import { admittedCalls, adviceToLimit, mainSource, requestRate, type Source, sourceOfRise } from './load-source.ts';
+import {
+  admittedCalls,
+  adviceToLimit,
+  mainSource,
+  requestRate,
+  type Source,
+  sourceOfRise,
+  withUnlisted,
+} from './load-source.ts';
 import { rankings } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 
 /** Clients wait between their attempts. */
@@ -113,7 +121,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
 
 /** The application that was refused most, if its own requests account for that. */
 function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): Source | null {
-  const { clients, methods } = trafficIn(nodes, period);
+  const { clients, methods } = withUnlisted(trafficIn(nodes, period));
   const refusals = ({ calls }: Client) => calls[outcome] ?? 0;
   const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / lengthOf(period);
   const busiest = mainSource(clients, admittedCalls, total(methods, admittedCalls));

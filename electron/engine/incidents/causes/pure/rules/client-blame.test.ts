@@ -156,7 +156,7 @@ test('the busiest listed client is not blamed for the load of many unlisted clie
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), sent('agent', 'KV/Put', { calls: { ok: 100 } })]);
   node(2).traffic![0]!.methods = [sent('', 'KV/Put', { calls: { ok: 50_000 } })];
   expect(advised()).toEqual([]);
-  expect(explain(facts).causes[0]?.nextStep).toContain('The source is unknown');
+  expect(explain(facts).causes[0]?.nextStep).toContain('client is unknown');
 });
 
 test.each([
@@ -179,6 +179,7 @@ test.each([
   const others = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
   record(10, [sent('shop', 'KV/Put', { receivedBytes })]);
   record(30, [sent('shop', 'KV/Put', { receivedBytes: 160e3 }), ...others]);
+  expect(named()).toEqual(['clientsLoad']);
   expect(advised()).toEqual([]);
 });
 
@@ -196,6 +197,7 @@ test('a client with many watches that receives each write once is not blamed for
 test.each([
   ['KV/Put', ['limitClient scan at 10.0.0.7 0']],
   ['KV/Range', []],
+  ['KV/Txn', []],
 ])('a %s that waits behind costly reads is not blamed', (waiting, expected) => {
   suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
   record(30, [sent('scan', 'KV/Range', {}), sent('shop', waiting, {})]);
@@ -218,6 +220,7 @@ test.each(['overloaded', 'rejected'])('a steady client with some %s requests is 
 test('a client that retries while large requests overload a node is not limited', () => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 } }), sent('scan', 'KV/Range', { sentBytes: 400e6 })]);
+  expect(named()).toEqual(['requestRefused']);
   expect(advised()).toEqual([]);
 });
 
@@ -252,4 +255,22 @@ test('an application that floods from more addresses than are recorded is named,
   node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
   expect(advised()).toEqual(['limitClient crawler 100']);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
+});
+
+test('a steady application whose address changes is not blamed', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const shop = (address: string) => sent('shop', 'KV/Put', { address, calls: { ok: 6000 } });
+  record(10, [shop('10.1.0.1')]);
+  record(30, [shop('10.1.0.2'), sent('batch', 'KV/Put', { calls: { ok: 4000 } })]);
+  expect(advised()).toEqual(['limitClient batch at 10.0.0.7 40']);
+});
+
+test('an application that fills the quota from many addresses is named', () => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(
+    20,
+    Array.from({ length: 100 }, (_, pod) => sent('logs', 'KV/Put', { address: `10.1.0.${pod}`, receivedBytes: 15e4 })),
+  );
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  expect(advised()).toEqual(['limitClient logs 0']);
 });

@@ -121,11 +121,11 @@ function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
 
 /** A request that waits behind a costly read is just as slow, so similar reads of two applications identify neither. */
 function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undefined {
-  const reads = slowest.filter(({ method }) => method === 'KV/Range');
+  const reads = slowest.filter(({ method }) => method === 'KV/Range' || method === 'KV/Txn');
   const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
-  return new Set(similar.map(({ client }) => applicationOf(client) || client.address)).size === 1
-    ? reads[0]
-    : undefined;
+  const applications = new Set(similar.map(({ client }) => applicationOf(client) || client.address));
+  // A transaction may be a costly read, or a write that only waited.
+  return applications.size === 1 ? similar.find(({ method }) => method === 'KV/Range') : undefined;
 }
 
 const SEND_LESS = 'make it send fewer and smaller requests';

@@ -13,7 +13,7 @@ import { clientKey, isConsole } from '../../../../../../cluster-node/shared/cont
 import { FULL_QUOTA_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
-import { mainSource } from '../load-source.ts';
+import { mainSource, withUnlisted } from '../load-source.ts';
 import { highest, total } from '../statistics.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before. */
@@ -109,7 +109,7 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
 }
 
 function filledByKeys(facts: IndexedFacts, period: Period): Filling {
-  const traffic = trafficIn(facts.nodes, endingAt(period.fromUnixMs, FILLING.ms));
+  const traffic = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs, FILLING.ms)));
   const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
   const source = mainSource(traffic.clients, received, total(traffic.methods, received));
   // The lists do not say who called which method, so the bytes of all other methods may be this client's.
@@ -122,7 +122,7 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const free = advice('Delete unneeded keys and compact the history, or raise the quota.', runbook);
   if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
   const keys = new Set(source.rows.map(clientKey));
-  const earlier = trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms));
+  const earlier = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms)));
   const isSteady =
     total(
       earlier.clients.filter((row) => keys.has(clientKey(row))),
