@@ -44,7 +44,8 @@ export const whatIfCommands = [
     },
   }),
   command('incident what-if <id>', {
-    about: 'simulate an incident with different settings and cluster layouts, and compare the write downtime',
+    about:
+      'replay a past incident in a simulator, to see how other settings or another set of nodes would change the write downtime; the cluster is not affected',
     options: {
       ...variantsOption,
       '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: wholeNumber(0, MAX_SEED) },
