@@ -10,6 +10,7 @@ import { checkOperation } from '../../kv/check.ts';
 import type { Operation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
+import { leaseOwner, noteRevocation } from './conflicts.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
@@ -45,7 +46,9 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   };
 
   const revoke = async (request: pb.LeaseRevokeRequest, call: Call): Promise<pb.LeaseRevokeResponse> => {
+    const owner = leaseOwner(port, request.ID);
     const result = await change({ kind: 'leaseRevoke', request }, call);
+    noteRevocation(port, call.counted.who.client, owner);
     if (result.kind !== 'leaseRevoke') throw new Error(`a revocation was answered with the result of a ${result.kind}`);
     return headers.complete(result.response);
   };
@@ -170,11 +173,12 @@ class KeepAliveStream implements Conversation {
   onClose(): void {}
 
   #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
-    const { speaker, headers } = this.#parts;
+    const { port, speaker, headers } = this.#parts;
     if (!speaker.isOpen) return;
     speaker.room.give(RENEWAL_BYTES);
     this.#underWay -= 1;
     speaker.counted.answered(null);
+    if (seconds === 0) port.meter.onConflict({ ...speaker.counted.who.client, kind: 'lostLease' });
     speaker.say(encodeMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }));
     if (this.#hasEnded && this.#underWay === 0) speaker.end();
   }

@@ -10,6 +10,7 @@ import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
+import { noteAbandonedWait } from './conflicts.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { LockQueue } from './lock-queue.ts';
@@ -35,7 +36,11 @@ export function lockMethods(
         { request: lock.LockRequest, response: lock.LockResponse },
         async ({ name, lease }, caller, call) => {
           if (lease === 0n) sharing.checkLeaseShare(call.counted);
-          const { key } = await queueOf(caller).enter({ name, lease }, call.signal, call.onWait);
+          const queue = queueOf(caller);
+          const { key } = await queue.enter({ name, lease }, call.signal, call.onWait).catch((error: unknown) => {
+            if (call.signal.aborted) noteAbandonedWait(port, lease, queue.first(name));
+            throw error;
+          });
           return { header: headers.now(), key };
         },
       ),

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import { clientsSampleSchema, totalOf, clientKey } from '../../../shared/contract/clients/client-calls.ts';
 import { LISTED_ROWS, trafficSchema } from '../../../shared/contract/clients/traffic.ts';
-import { type EtcdError, etcdErrors } from '../../../kv/errors.ts';
+import { authErrors, type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import { ClientMeter } from './client-meter.ts';
 import { CountedCall } from './counted-call.ts';
 import { MethodMeter } from './method-meter.ts';
@@ -137,4 +137,17 @@ test('compactions are listed by client, and a repeated compaction is not counted
     compactions: [{ ...client, count: 2, revision: 9 }],
     compactedCalls: 1,
   });
+});
+
+test('a denied lock and a granted lease do not hide that a client has lost its permissions', () => {
+  const grant = new MethodMeter('/etcdserverpb.Lease/LeaseGrant', { type: 'unary', isTimed: true });
+  const client = { address: '10.0.0.1', certificate: 'api', user: null };
+  call('api');
+  for (let second = 0; second < 6; second++) {
+    pass(1);
+    // The lock service reports errors with this code.
+    call('api', { error: { ...authErrors.permissionDenied, code: grpcCode.unknown } });
+    new CountedCall(meter, grant, { key: clientKey(client), client }).succeeded();
+  }
+  expect(meter.lockouts.read(nowMs)).toEqual([{ client: 'api at 10.0.0.1', failure: 'denied' }]);
 });

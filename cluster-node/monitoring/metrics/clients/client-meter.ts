@@ -15,6 +15,7 @@ import {
   clientKey,
 } from '../../../shared/contract/clients/client-calls.ts';
 import {
+  type Conflict,
   LISTED_ROWS,
   mergeClients,
   mergeTraffic,
@@ -106,6 +107,10 @@ export class ClientMeter implements CallSink {
     method.durations.record(tookMs);
     this.#forSample.record(tookMs);
     this.#forRecorder.record(tookMs);
+  }
+
+  onConflict(conflict: Omit<Conflict, 'count'>): void {
+    this.#window.addConflict({ ...conflict, count: 1 });
   }
 
   onHandshakeRefused(address: string, reason: HandshakeRefusal, name = ''): void {

@@ -13,6 +13,7 @@ const PROVING_NOTHING = new Set([
   'Maintenance/Alarm',
   'Auth/Authenticate',
   'Auth/AuthStatus',
+  'Lease/LeaseGrant',
   'Lease/LeaseKeepAlive',
 ]);
 export const UNKNOWN_METHOD = '/unknown/unknown';

@@ -14,6 +14,7 @@ const byError = new Map<string, CallOutcome>([
   [authErrors.userEmpty.message, 'unauthenticated'],
   [authErrors.failed.message, 'unauthenticated'],
   [authErrors.noPasswordUser.message, 'unauthenticated'],
+  [authErrors.permissionDenied.message, 'denied'],
   [authErrors.full.message, 'rejected'],
 ]);
 

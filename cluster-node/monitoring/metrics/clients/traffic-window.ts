@@ -9,6 +9,8 @@ import {
 import {
   bytesOf,
   type Compactions,
+  type Conflict,
+  conflictKey,
   type NotedRequest,
   ranked,
   type Traffic,
@@ -77,6 +79,7 @@ export class TrafficWindow {
   readonly #prefixes = new Map<string | null, UsageCounter>();
   readonly #slowest = new WorstRequests();
   readonly #largest = new WorstRequests();
+  readonly #conflicts = new Map<string, Conflict>();
   #compactedCalls = 0;
 
   /** `standings`, by `clientKey`, outlast the window. */
@@ -86,7 +89,7 @@ export class TrafficWindow {
   }
 
   get isEmpty(): boolean {
-    return this.#clients.size === 0;
+    return this.#clients.size === 0 && this.#conflicts.size === 0;
   }
 
   client(who: KeyedClient): ClientCounter {
@@ -119,6 +122,13 @@ export class TrafficWindow {
     return client;
   }
 
+  addConflict(conflict: Conflict): void {
+    const key = conflictKey(conflict);
+    const count = this.#conflicts.get(key)?.count ?? 0;
+    if (count > 0 || this.#conflicts.size < MOST_ROWS)
+      this.#conflicts.set(key, { ...conflict, count: count + conflict.count });
+  }
+
   clients(): ClientUsage[] {
     return [...this.#clients.values()].map((counter) => ({
       ...counter.client,
@@ -139,6 +149,7 @@ export class TrafficWindow {
       slowest: this.#slowest.read(nowMs),
       largest: this.#largest.read(nowMs),
       compactions: [...this.#clients.values()].flatMap(({ compactions }) => compactions ?? []),
+      conflicts: [...this.#conflicts.values()],
       compactedCalls: this.#compactedCalls,
     };
   }

@@ -55,6 +55,20 @@ export const trafficListsSchema = z.object({
 const compactionsSchema = clientSchema.extend({ count: z.number(), revision: z.number() });
 export type Compactions = z.infer<typeof compactionsSchema>;
 
+/** How often a client was involved in a conflict over a lease or a lock. */
+const conflictSchema = clientSchema.extend({
+  /**
+   * `revokedLease`: it revoked a lease of another application. `lostLease`: it tried to renew a lease that had ended.
+   * `heldLock`: it held a lock when another client gave up waiting.
+   */
+  kind: z.enum(['revokedLease', 'lostLease', 'heldLock']),
+  count: z.number(),
+  /** For `heldLock`, the revision that created the holder's key. It identifies one acquisition. */
+  revision: z.number().optional(),
+});
+export type Conflict = z.infer<typeof conflictSchema>;
+export const conflictKey = (row: Conflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
+
 /** Covers the `spanMs` that end at `atUnixMs`. */
 export const trafficSchema = trafficListsSchema.extend({
   atUnixMs: z.number(),
@@ -68,6 +82,8 @@ export const trafficSchema = trafficListsSchema.extend({
   compactions: z.array(compactionsSchema).optional(),
   /** Watches and reads that failed because their revision was compacted. Missing in the same cases. */
   compactedCalls: z.number().optional(),
+  /** Missing in the same cases. */
+  conflicts: z.array(conflictSchema).optional(),
 });
 export type Traffic = z.infer<typeof trafficSchema>;
 
@@ -140,6 +156,13 @@ export function mergeCompactions(rows: readonly Compactions[]): Compactions[] {
   return ranked(merged(rows, clientKey, add), ({ count }) => count);
 }
 
+/** Keeps the `most` most frequent rows of each kind. */
+export function mergeConflicts(rows: readonly Conflict[], most = Infinity): Conflict[] {
+  const sums = merged(rows, conflictKey, (a, b) => ({ ...a, count: a.count + b.count }));
+  const byKind = Map.groupBy(sums, ({ kind }) => kind);
+  return [...byKind.values()].flatMap((same) => ranked(same, ({ count }) => count).slice(0, most));
+}
+
 function worstOf(requests: readonly NotedRequest[], by: (request: NotedRequest) => number): NotedRequest[] {
   const kindOf = ({ client, method, prefix }: NotedRequest) => JSON.stringify([clientKey(client), method, prefix]);
   return merged(ranked(requests, by), kindOf, (worst) => worst);
@@ -166,6 +189,7 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
   const methods = parts.flatMap((part) => part.methods);
   const prefixes = parts.flatMap((part) => part.prefixes);
   const compactions = mergeCompactions(parts.flatMap((part) => part.compactions ?? [])).slice(0, most);
+  const conflicts = parts.flatMap((part) => part.conflicts ?? []);
   const compactedCalls = parts.reduce((sum, part) => sum + (part.compactedCalls ?? 0), 0);
   return {
     atUnixMs,
@@ -182,6 +206,7 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     slowest: worstOf(requests('slowest'), ({ tookMs }) => tookMs).slice(0, most),
     largest: worstOf(requests('largest'), bytesOf).slice(0, most),
     ...(compactions.length > 0 && { compactions }),
+    ...(conflicts.length > 0 && { conflicts: mergeConflicts(conflicts, most) }),
     ...(compactedCalls > 0 && { compactedCalls }),
     ...(parts.some(({ holdings }) => holdings) && { holdings: topHoldings(peakHoldings(holdingsIn(parts)), most) }),
   };

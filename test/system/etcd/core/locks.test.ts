@@ -5,6 +5,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 import { afterEach, expect, it } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../../../cluster-node/server/api/client-server.ts';
 import { LockQueue } from '../../../../cluster-node/server/api/lock-queue.ts';
+import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Operation } from '../../../../cluster-node/kv/command.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -34,6 +35,28 @@ async function ask<T>(port: number, path: string, body: object, signal?: AbortSi
   });
   return (await response.json()) as T;
 }
+
+it("records an abandoned wait and the revocation of another application's lease", async () => {
+  const { port, node } = await serve();
+  const conflicts = () => node.meter.traffic(0).conflicts;
+  const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
+  await node.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n }, grantor });
+  await ask(port, 'lease/grant', { ID: 2, TTL: 60 });
+  await ask(port, 'lock/lock', { name: base64('jobs'), lease: 1 });
+  const gone = new AbortController();
+  const waiter = ask(port, 'lock/lock', { name: base64('jobs'), lease: 2 }, gone.signal).catch(() => null);
+  await until('the waiter', () => Promise.resolve(node.machine.keyCount === 2));
+  gone.abort();
+  await waiter;
+  await until('the conflict', () => Promise.resolve(conflicts() !== undefined));
+  for (const ID of [1, 2]) await ask(port, 'lease/revoke', { ID });
+  await ask(port, 'lease/keepalive', { ID: 1 });
+  expect(conflicts()).toMatchObject([
+    { kind: 'heldLock', certificate: 'batch', count: 1 },
+    { kind: 'revokedLease', address: '127.0.0.1', count: 1 },
+    { kind: 'lostLease', count: 1 },
+  ]);
+});
 
 it('gives a lock to one after the other, and passes over who has gone', async () => {
   const { port, node } = await serve();

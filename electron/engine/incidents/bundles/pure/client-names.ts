@@ -27,6 +27,7 @@ export function withoutClientNames(facts: Facts): Facts {
     ...(traffic.unlisted && { unlisted: traffic.unlisted.map(disguised) }),
     ...(traffic.holdings && { holdings: traffic.holdings.map(disguised) }),
     ...(traffic.compactions && { compactions: traffic.compactions.map(disguised) }),
+    ...(traffic.conflicts && { conflicts: traffic.conflicts.map(disguised) }),
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });

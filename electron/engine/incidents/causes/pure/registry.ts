@@ -26,9 +26,11 @@ import { historyCompacted } from './rules/history-compacted.ts';
 import { hostRestarted } from './rules/host-restarted.ts';
 import { killed } from './rules/killed.ts';
 import { largePacketsLost } from './rules/large-packets-lost.ts';
+import { leasesRevoked } from './rules/leases-revoked.ts';
 import { linkCut } from './rules/link-cut.ts';
 import { linkLossy } from './rules/link-lossy.ts';
 import { linkSlow } from './rules/link-slow.ts';
+import { lockHeld } from './rules/lock-held.ts';
 import { majorityGone } from './rules/majority-gone.ts';
 import { memoryPressure } from './rules/memory-pressure.ts';
 import { nameUnresolved } from './rules/name-unresolved.ts';
@@ -76,6 +78,8 @@ export const causes: Readonly<Record<string, Cause>> = {
   quotaReached,
   clientHoarding,
   historyCompacted,
+  leasesRevoked,
+  lockHeld,
   alarmActivated,
   certificatesExpired,
   clientPortBlocked,

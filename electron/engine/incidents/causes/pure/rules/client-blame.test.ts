@@ -274,3 +274,23 @@ test('an application that fills the quota from many addresses is named', () => {
   node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
   expect(advised()).toEqual(['limitClient logs 0']);
 });
+
+const revoked = { ...client('batch'), kind: 'revokedLease', count: 2 } as const;
+const lost = { ...client('shop'), kind: 'lostLease', count: 2 } as const;
+const held = (revision: number) => ({ ...client('batch'), kind: 'heldLock', count: 1, revision }) as const;
+
+test.each([
+  ['revokes leases that are in use', [revoked, revoked, lost], ['limitClient batch at 10.0.0.7 0']],
+  ['revokes abandoned leases', [revoked, revoked], []],
+  ['revokes only two leases', [revoked, lost], []],
+  ['keeps a lock', [held(7), held(7)], ['revokeLeases batch at 10.0.0.7']],
+  ['takes a lock repeatedly', [held(7), held(9)], []],
+])('advice about a client that %s', (_, conflicts, expected) => {
+  for (const [index, conflict] of conflicts.entries()) {
+    record(30 + 10 * index, []);
+    node(2).traffic![index]!.conflicts = [conflict];
+  }
+  expect(advised()).toEqual(expected);
+  expect(named()).toHaveLength(expected.length);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('batch');
+});

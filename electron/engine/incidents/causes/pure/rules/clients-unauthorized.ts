@@ -20,7 +20,10 @@ const refusals: readonly Refusal[] = [
   {
     call: 'denied',
     why: 'authentication is enabled, and the user is unknown or lacks the permission',
-    advice: advice("Create the client's user, and grant it a role for these keys.", runbook),
+    advice: advice(
+      "Create the client's user if it is missing, and make sure that one of its roles has permission for these keys.",
+      runbook,
+    ),
   },
   {
     handshake: 'untrusted',

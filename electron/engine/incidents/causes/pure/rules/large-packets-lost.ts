@@ -25,7 +25,7 @@ export const largePacketsLost: Cause = {
           evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, text)),
           advice: checkLinks(
             facts,
-            'Find the largest packet size that gets through between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU accordingly. Allow ICMP, so that path MTU discovery works.',
+            'Find the largest packet size that gets through between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU accordingly. Allow ICMP, so that path MTU discovery works. Existing connections may stay stalled, so restart any client that still times out.',
           ),
           symptomOf: ['cpuStarved'],
         };

@@ -28,7 +28,7 @@ const refusals: readonly Refusal[] = [
     why: 'the request could not be served, for example because of a compacted revision, an expired lease or a bad argument',
     advice: advice("See the client's log for the error, and stop the client from repeating the request.", runbook),
     fix: 'make it stop repeating the request; see its log for the error',
-    symptomOf: ['historyCompacted'],
+    symptomOf: ['historyCompacted', 'leasesRevoked'],
   },
   {
     call: 'internal',

@@ -1,0 +1,49 @@
+/** A client revoked leases that other applications were still renewing. */
+import { mergeConflicts } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import { areConflictsRecorded, conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { mainSource } from '../load-source.ts';
+import { episodesOf, periodOf } from '../periods.ts';
+import { total } from '../statistics.ts';
+import { times } from '../words.ts';
+
+/** An operator may revoke a lease or two to release a lock. */
+const MIN_REVOCATIONS = 3;
+/** An owner notices at its next renewal. etcd's sessions renew every 20 s by default. */
+const RENEWAL_MS = 20_000;
+
+const countOf = ({ count }: { count: number }) => count;
+
+export const leasesRevoked: Cause = {
+  title: 'Leases revoked by another client',
+  brief: () => 'leases revoked by another client',
+  explainsNothing: true,
+  find: (facts) =>
+    episodesOf(conflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
+      const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + RENEWAL_MS, facts.nowUnixMs) };
+      const revoked = total(episode.parts, countOf);
+      const lost = total(conflictsIn(facts, 'lostLease', period), countOf);
+      if (revoked < MIN_REVOCATIONS || lost === 0) return [];
+      const client = mainSource(mergeConflicts(episode.parts), countOf)?.name;
+      const failed = `tried to renew a lease that had ended ${times(lost)}`;
+      return {
+        ...period,
+        nodes: [],
+        text: `${client ? `the client ${client}` : 'several clients'} revoked ${revoked} leases of other applications`,
+        remark: `clients ${failed}`,
+        harm: { text: 'Some clients lost their leases', weight: weights.slow },
+        evidence: [inChart(period, nodeSeries(facts.nodes, 'leases'), `Clients ${failed}.`)],
+        advice: client
+          ? advice(
+              `Make ${client} revoke only its own leases. Block it until then, unless you need its other requests.`,
+              { kind: 'limitClient', client, rate: 0 },
+            )
+          : advice('Make each application revoke only its own leases.', { kind: 'showClients' }),
+      };
+    }),
+  sign: (facts) =>
+    conflictsIn(facts, 'revokedLease', facts).length > 0 ? 'a client revoked a lease of another application' : null,
+  against: (facts) =>
+    areConflictsRecorded(facts) ? 'No client revoked a lease that was known to belong to another application.' : null,
+};
