@@ -8,7 +8,7 @@ import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { formatCount, plural } from '../../../words/format.ts';
+import { plural } from '../../../words/format.ts';
 import type { Wish } from './wish-dialog.tsx';
 
 interface CardProps {
