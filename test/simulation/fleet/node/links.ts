@@ -98,6 +98,8 @@ export class Links {
   }
 
   sendCall(to: number, call: MemberCall): void {
+    // This report only saves decision notices, so simulated nodes do without it.
+    if ('hasLocalReaders' in call) return;
     this.send(to, call);
     this.flush();
   }

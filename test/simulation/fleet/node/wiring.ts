@@ -202,7 +202,6 @@ export class Wiring {
         else if ('leaseAges' in call) this.port.leases.clock.hear(call.leaseAges);
         else if ('grantors' in call) this.port.grantors.hear(from, call.grantors);
         else if ('unixMs' in call) this.port.stamper.hear(from, call.unixMs);
-        else if ('hasLocalReaders' in call) this.#submit({ kind: 'localReaders', member: from, ...call });
         else if ('siteNote' in call || 'chosenLeader' in call) this.placement.onCall(from, call);
       },
     });
