@@ -65,7 +65,7 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The CA key is not on this console, so you cannot reconfigure, upgrade, restore or recover the cluster, or
+          This console does not have the CA key, so you cannot reconfigure, upgrade, restore or recover the cluster, or
           issue certificates. Export the key from a console that has it, then choose “Import a CA key from another
           console” in the Fleet menu.
         </p>
@@ -186,8 +186,8 @@ function AdoptionView({ found }: { found: Adoption }) {
         </Fact>
         <Fact term="CA key">
           {found.hasKey
-            ? 'on this console: all actions are possible'
-            : 'not on this console: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates'}
+            ? 'available: all actions are possible'
+            : 'missing: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

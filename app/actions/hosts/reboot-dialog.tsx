@@ -19,7 +19,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
   const turn = useDuration('1h', turnBounds);
   const wait = useDuration('15m', rebootWaitBounds);
   const names = listed(hosts.map(({ name }) => name));
-  const hasOwn = hosts.some(({ origin }) => origin === 'lab');
+  const localNames = hosts.filter(({ origin }) => origin === 'lab').map(({ name }) => name);
   return (
     <ChangeDialog
       onClose={props.onClose}
@@ -27,7 +27,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
       look="danger"
       size={children ? 'lg' : 'md'}
-      mayRun={hosts.length > 0 && !hasOwn && turn.ms !== undefined && wait.ms !== undefined}
+      mayRun={hosts.length > 0 && localNames.length === 0 && turn.ms !== undefined && wait.ms !== undefined}
       asksWhy
       order={{
         kind: 'reboot' as const,
@@ -46,9 +46,10 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         at the first failure. To resume after a failure, start the reboot again with the same hosts and command.
       </p>
       {children}
-      {hasOwn && (
+      {localNames.length > 0 && (
         <p className="text-bad">
-          Synod does not reboot the hosts of the trial cluster, because they run on this computer.
+          You cannot reboot {listed(localNames)}. The hosts that Synod creates for a trial are processes on this
+          computer, not separate machines.
         </p>
       )}
       <TextField

@@ -61,7 +61,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
       isDone={() => false}
     >
       <FailureNote failure={error} />
-      {data?.length === 0 && <p className="text-dim">This console has no intermediate CA yet.</p>}
+      {data?.length === 0 && <p className="text-dim">No intermediate CA has been added yet.</p>}
       <ul data-testid="kept-cas" className="empty:hidden">
         {data?.map(({ name, signed }) => (
           <li key={name} className="flex items-center gap-3 border-line py-2 not-first:border-t">
@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="For example, O=Example, CN=Orders CA. Save the signing request, then ask your company's CA to sign it as an intermediate (subordinate) CA. The private key stays on this console."
+            hint="For example, O=Example, CN=Orders CA. Send the saved certificate signing request (CSR) to your company's CA, and ask for an intermediate CA certificate. The private key is not part of the request: it is stored on the computer where Synod runs."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

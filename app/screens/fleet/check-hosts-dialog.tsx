@@ -143,6 +143,7 @@ function worstFirst(items: readonly CheckItem[]): CheckItem[] {
 }
 
 const counted = ['fail', 'warn', 'unknown', 'pass'] as const;
+const countLabels = { fail: 'failed', warn: 'with a warning', unknown: 'unknown', pass: 'passed' };
 
 function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen: boolean; onChoose: () => void }) {
   const { host, items } = checked;
@@ -165,7 +166,7 @@ function HostPick({ checked, chosen, onChoose }: { checked: CheckedHost; chosen:
           <span key={verdict} className="flex items-center gap-0.5 text-xs text-dim tabular-nums">
             <Icon aria-hidden className={cn('size-3.5', tone)} />
             {count}
-            <span className="sr-only"> {verdict}, </span>
+            <span className="sr-only"> {countLabels[verdict]}, </span>
           </span>
         );
       })}

@@ -130,7 +130,7 @@ const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'f
 function RecordLine({ record }: { record: NonNullable<SharedRecord['record']> }) {
   return (
     <li className="text-dim">
-      Record {record.sequence}: "{record.title}" by {record.who} at {formatDateTime(record.startedAtUnixMs)},{' '}
+      Latest change found on the hosts: "{record.title}" by {record.who} at {formatDateTime(record.startedAtUnixMs)},{' '}
       {results[record.result]}.
     </li>
   );

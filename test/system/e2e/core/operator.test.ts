@@ -355,7 +355,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await there.shown(there.at('adopted'), /has adopted/);
     await there.closeDialog();
     // It knows the key of one host of three only: that nobody has done more since is not known.
-    await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*Record \d+: "Restart orders"/);
+    await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*on the hosts: "Restart orders"/);
   });
 
   it('takes the clusters off their hosts after their names were typed, and shows the proof', async () => {
