@@ -16,7 +16,7 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
         ? { ...health, level: health.shownLevel ?? health.level }
         : {
             level: 'unknown',
-            headline: "Unknown: the console's background process does not respond.",
+            headline: "Unknown: the console's engine does not respond.",
             detail: `Last known at ${formatClock(knownAt)}: ${health.headline} ${health.detail}`,
           },
     [reached, health, knownAt],

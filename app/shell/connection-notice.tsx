@@ -22,12 +22,12 @@ export function ConnectionNotice() {
       <p>
         <b className="font-semibold">
           {link.state === 'silent'
-            ? "The console's background process does not respond."
-            : 'The console has lost the connection to its background process.'}
+            ? "The console's engine does not respond."
+            : 'The console has lost the connection to its engine.'}
         </b>{' '}
         <span className="text-dim">
           {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}
-          Your clusters run without the console, but it cannot show their current state.
+          The engine is the process that connects the console to your hosts. Your clusters do not depend on it.
         </span>
       </p>
       <span className="ml-auto text-xs whitespace-nowrap text-dim">{whatComes(link, now)}</span>

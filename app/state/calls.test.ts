@@ -35,7 +35,7 @@ it('says that the connection was lost during a call', async () => {
   const failed = calls.drills.delete.call({ name: 'mine' }).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(100);
   await happens('close');
-  expect(String(await failed)).toMatch(/lost the connection to its background process during this request/);
+  expect(String(await failed)).toMatch(/lost the connection to its engine during this request/);
 });
 
 it('asks the questions that failed again when the engine is back, and no others', async () => {

@@ -14,7 +14,7 @@ async function call(...asked: Parameters<ReturnType<typeof engineLink>['call']>)
   } catch (error) {
     if (error instanceof ORPCError || connection.get().client === client) throw error;
     throw new Error(
-      'The console lost the connection to its background process during this request. If you requested a change, it may still have been applied.',
+      'The console lost the connection to its engine during this request. If you requested a change, it may still have been applied.',
       {
         cause: error,
       },

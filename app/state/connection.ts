@@ -25,7 +25,7 @@ export interface Connection {
   readonly retryAtUnixMs: number | null;
 }
 
-const NO_CONNECTION = 'The request was not sent because the console is not connected to its background process.';
+const NO_CONNECTION = 'The request was not sent because the console is not connected to its engine.';
 const FIRST_RETRY_MS = 250;
 const SLOWEST_RETRY_MS = 8_000;
 /** The engine sends the state of the fleet at least once a second. After this silence, that state counts as unknown. */

@@ -7,7 +7,7 @@ export function failureOf(error: unknown): Failure {
   const message = error instanceof Error ? error.message : String(error);
   return {
     kind: 'engine',
-    message: message === '' ? "The console's background process did not respond." : message,
+    message: message === '' ? "The console's engine did not respond." : message,
     host: null,
     step: null,
     command: null,

@@ -41,7 +41,7 @@ export function Button({
       type={type}
       className={cn(looks({ look, size }), className)}
       disabled={disabled === true || cut}
-      {...(cut && { title: "Unavailable because the console's background process does not respond." })}
+      {...(cut && { title: "Unavailable because the console's engine does not respond." })}
       {...rest}
     />
   );

@@ -104,8 +104,8 @@ export class EngineProcess {
     if (code !== 0) this.#deathsAtMs.push(Date.now());
     if (this.#deathsAtMs.filter((atMs) => Date.now() - atMs < 60_000).length > MAX_DEATHS_A_MINUTE)
       void this.#askToRetry(
-        `The console's background process keeps exiting (exit code ${code}).`,
-        'The clusters keep running without the console.',
+        `The console's engine keeps exiting (exit code ${code}).`,
+        'The engine is the process that connects the console to your hosts. Your clusters do not depend on it.',
       );
     else this.#start();
   }
@@ -122,7 +122,7 @@ export class EngineProcess {
   async #askToRetry(message: string, detail: string): Promise<void> {
     const { response } = await dialog.showMessageBox({
       type: 'error',
-      title: "Synod's background process is not running",
+      title: "Synod's engine is not running",
       message,
       detail,
       buttons: ['Try again', 'Quit'],

@@ -74,5 +74,5 @@ async function labDown(client: EngineClient): Promise<string | null> {
     if (state === 'succeeded') return null;
     if (state !== 'running') return outcome ?? 'The result is unknown.';
   }
-  return "The console's background process exited before the removal was finished.";
+  return "The console's engine exited before the removal was finished.";
 }

@@ -99,8 +99,8 @@ function tell(news: readonly Incident[]): void {
 /** The engine cannot report its own loss, so the window does. */
 function watchEngine(): void {
   const lost = {
-    title: 'The console cannot reach its background process',
-    text: 'The clusters keep running, but this console cannot see them.',
+    title: 'The console cannot reach its engine',
+    text: 'The engine connects the console to your hosts. Your clusters do not depend on it, but their state is unknown.',
     tag: 'engine',
     hash: formatRoute({ screen: 'fleet' }),
   };

@@ -53,7 +53,7 @@ describe('the summary of a host', () => {
   });
 
   it('never shows old data as healthy', () => {
-    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*background process does not respond/);
+    expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not respond/);
     expect(saidOf({ health: null })).toMatch(/^unknown: /);
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };

@@ -24,7 +24,7 @@ export interface Known {
 }
 
 export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): HostVerdict {
-  if (!engineReached) return unknown(`The console's background process does not respond.${lastHeard(host)}`);
+  if (!engineReached) return unknown(`The console's engine does not respond.${lastHeard(host)}`);
   const { state } = host.reachability;
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
     return {

@@ -280,7 +280,7 @@ describe.skipIf(!runs)('the console', () => {
       const frozenAtMs = performance.now();
       await shown(at('health-headline'), /^Unknown/);
       expectQuick('from a frozen engine to "Unknown"', performance.now() - frozenAtMs, { limitMs: 5000 });
-      expect(await at('connection-lost').innerText()).toMatch(/The console's background process does not respond/);
+      expect(await at('connection-lost').innerText()).toMatch(/The console's engine does not respond/);
       const conditions = () => Promise.all(nodeNames.map((name) => cluster.condition(name)));
       const unknownAtMs = performance.now();
       await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));

@@ -12,7 +12,7 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
   const { data, isError } = useQuery(
     calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_EVERY_MS }),
   );
-  const unknown = isError ? "The console's background process does not respond." : data?.unknown;
+  const unknown = isError ? "The console's engine does not respond." : data?.unknown;
   return (
     <Card title="Busiest programs now" testId="busiest-programs">
       {unknown ? (
