@@ -5,10 +5,15 @@ import { keepCompiled } from './compiled-code.ts';
 
 /**
  * V8's quick compiler (Maglev) starts early, so that a node that has just started, or has just begun to lead, soon runs
- * compiled code. This is set after the start, because compiling code that runs only once does not pay. The expensive
- * compiler (TurboFan) keeps its default: delaying it speeds up the first seconds of load, but slows the minutes after them.
+ * compiled code. This is set after the start, because compiling code that runs only once does not pay. The threshold of
+ * the expensive compiler (TurboFan) is a compromise. A lower one slows the first 10,000 writes. With a higher one, such
+ * as the default of 3000, the code that runs once per batch is still being compiled after 20,000 writes.
  */
-const COMPILE_THRESHOLDS = ['--invocation-count-for-maglev=100', '--minimum-invocations-after-ic-update=100'];
+const COMPILE_THRESHOLDS = [
+  '--invocation-count-for-maglev=100',
+  '--invocation-count-for-turbofan=1800',
+  '--minimum-invocations-after-ic-update=100',
+];
 /**
  * Runs a full collection when heap and buffers together have grown to four times the heap. By default V8 often allows
  * much less growth. A node's heap is small compared with what passes through its buffers, so under load V8 would
