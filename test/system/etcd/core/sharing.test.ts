@@ -176,4 +176,9 @@ test('a limit that one node is given reaches the others, and holds at a node tha
   await until('the restart', () => first.sample());
   const leaky = await connect(cluster.authority, first.member.clientPort, 'leaky');
   expect(await leaky.call('kv/range', { key, serializable: true })).toEqual(refused);
+
+  // Nothing can be decided now, so this shows that a limit needs no room in the log.
+  await first.admin('limitClient', { ...block, client: 'busy' });
+  const busy = await connect(cluster.authority, first.member.clientPort, 'busy');
+  expect(await busy.call('kv/range', { key, serializable: true })).toEqual(refused);
 });
