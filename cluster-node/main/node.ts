@@ -38,6 +38,7 @@ import { Revocations } from '../server/members/revocations.ts';
 import { FileGuard } from '../server/state/file-guard.ts';
 import type { ReplicaCheck } from '../server/state/replica-check.ts';
 import type { InstalledState } from '../server/state/snapshots.ts';
+import { reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
 import { StateKeeper } from '../server/state/state-keeper.ts';
 import { HealthWatch } from '../server/telemetry/health-watch.ts';
 import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
@@ -54,8 +55,6 @@ const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
 /** Time to tell clients that are still connected after the grace period that this node stops. */
 const LAST_WORD_MS = 100;
-/** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
-const SWEPT_VERSIONS_PER_MS = 100;
 /** A service manager waits ten seconds for a node to stop. */
 const REWRITE_ON_STOP_MS = 6000;
 
@@ -252,6 +251,7 @@ export class SynodNode {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
     const { clientPort, peerPort } = this.#parts.loaded.self;
     const { peer, client: host } = this.#parts.loaded.listen;
+    await reclaimAtStart(this.#state.machine, this.#memory, performance.now());
     this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
     await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
@@ -338,8 +338,7 @@ export class SynodNode {
     this.#placement.tick(nowMs);
     this.#turns.tick(nowMs);
     this.#sharing.tick(nowMs);
-    const isSweeping = this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#ticker.shortestMs);
-    this.#memory.look(this.#state.machine.held, nowMs);
+    const isSweeping = reclaimOnTick(this.#state.machine, this.#memory, nowMs, this.#ticker.shortestMs);
     this.#parts.largeWrites.look(this.#state.machine);
     this.#files.tick(nowMs);
     this.#descriptors.tick(nowMs);

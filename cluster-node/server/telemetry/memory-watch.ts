@@ -62,10 +62,8 @@ export class MemoryWatch {
   ): void {
     this.#unused?.look(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
-    const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
-    const ofHost = storeBytesOn(machineBytes, takenBytes);
-    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
-    const quota = Math.min(chosen, ofHost, ofHeap);
+    const { onChange } = this.#options;
+    const { quota, chosen, ofHost } = this.#quotaFor(held, nowMs);
     const estimate = held.heapBytes < TELLING_RATIO * heapBytes ? Math.min(chosen, ofHost) : quota;
     const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
     if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
@@ -87,6 +85,19 @@ export class MemoryWatch {
       ? 'Revoke the leases that are not needed'
       : 'Delete unneeded keys, then compact the history (etcdctl compaction REVISION)';
     onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
+  }
+
+  /** The share of the quota that the store uses. Unlike `look`, it raises no alarm. */
+  usedRatio(held: Held, nowMs: number): number {
+    return held.totalBytes / this.#quotaFor(held, nowMs).quota;
+  }
+
+  #quotaFor(held: Pick<Held, 'heapBytes' | 'totalBytes'>, nowMs: number) {
+    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { quotaBytes: chosen = Number.POSITIVE_INFINITY } = this.#options;
+    const ofHost = storeBytesOn(machineBytes, takenBytes);
+    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
+    return { quota: Math.min(chosen, ofHost, ofHeap), chosen, ofHost };
   }
 
   #limitsAt(nowMs: number): MemoryLimits {

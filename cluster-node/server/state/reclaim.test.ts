@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
+import { encodeCommand, type Operation } from '../../kv/command.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import { MemoryWatch } from '../telemetry/memory-watch.ts';
+import { reclaimAtStart, reclaimOnTick } from './reclaim.ts';
+
+const MIB = 2 ** 20;
+
+/** A machine that has applied 3 MiB of history without a tick in between. */
+function replayed({ quotaBytes = 2 * MIB, isCompacted = true } = {}) {
+  const machine = new KeyValueMachine();
+  const apply = (operation: Operation) => {
+    const sequence = machine.appliedUpTo + 1;
+    const envelope = { request: { origin: 1, boot: 1, sequence }, acknowledgedBelow: sequence };
+    machine.apply(sequence, encodeCommand(envelope, operation));
+  };
+  const request = PutRequest.fromPartial({ key: Buffer.from('key'), value: Buffer.alloc(1024) });
+  for (let count = 0; count < 3072; count++) apply({ kind: 'put', request });
+  if (isCompacted) apply({ kind: 'compact', request: { revision: BigInt(machine.revision), physical: false } });
+  const alarms: boolean[] = [];
+  const limits = { heapBytes: 1024 * MIB, machineBytes: 4096 * MIB, takenBytes: 0 };
+  const memory = new MemoryWatch({ quotaBytes, onChange: (isShort) => alarms.push(isShort) }, () => limits);
+  return { machine, memory, alarms };
+}
+
+test.for([true, false])(
+  'a node starts above its quota only without a compaction (compacted: %s)',
+  async (isCompacted) => {
+    const { machine, memory, alarms } = replayed({ isCompacted });
+    await reclaimAtStart(machine, memory, 0);
+    memory.look(machine.held, 0);
+    expect(alarms).toEqual(isCompacted ? [] : [true]);
+  },
+);
+
+test('a node that catches up on a compaction frees memory faster before it raises the alarm', () => {
+  const { machine, memory, alarms } = replayed();
+  reclaimOnTick(machine, memory, 0, 4);
+  expect(alarms).toEqual([]);
+});
+
+test('well below the quota, the start is not delayed and ticks stay short', async () => {
+  const { machine, memory } = replayed({ quotaBytes: 64 * MIB });
+  await reclaimAtStart(machine, memory, 0);
+  expect(reclaimOnTick(machine, memory, 0, 4)).toBe(true);
+  expect(machine.held.versions).toBeGreaterThan(2600);
+});

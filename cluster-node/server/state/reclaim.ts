@@ -1,0 +1,28 @@
+/**
+ * Decides how quickly compacted versions are freed. They count against the quota until then, so a node that has just
+ * replayed or caught up on an old compaction could refuse puts although the database has long been small.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { FULL_QUOTA_RATIO } from '../../shared/contract/common/conditions.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { MemoryWatch } from '../telemetry/memory-watch.ts';
+
+/** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
+const VERSIONS_PER_MS = 100;
+/** Above the quota, accepting puts again matters more than latency. */
+const URGENT_VERSIONS_PER_MS = 1000;
+const VERSIONS_PER_TURN = 10_000;
+
+/** Call this before the node serves clients. It does not delay a node that is well below its quota. */
+export async function reclaimAtStart(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number): Promise<void> {
+  while (memory.usedRatio(machine.held, nowMs) >= FULL_QUOTA_RATIO && machine.sweep(VERSIONS_PER_TURN))
+    await nextTurn();
+}
+
+/** Does the work of one tick, then checks the quota. Returns true while there is more to free. */
+export function reclaimOnTick(machine: KeyValueMachine, memory: MemoryWatch, nowMs: number, tickMs: number): boolean {
+  const isUrgent = memory.isShort || memory.usedRatio(machine.held, nowMs) > 1;
+  const hasMore = machine.sweep(tickMs * (isUrgent ? URGENT_VERSIONS_PER_MS : VERSIONS_PER_MS));
+  memory.look(machine.held, nowMs);
+  return hasMore;
+}
