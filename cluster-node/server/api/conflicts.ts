@@ -1,5 +1,5 @@
 /** Records conflicts between clients over leases and locks, so that an explanation can name the responsible client. */
-import { applicationOf, type Client, isConsole } from '../../shared/contract/clients/client-calls.ts';
+import { type Client, identityOf, isConsole } from '../../shared/contract/clients/client-calls.ts';
 import { authorIn } from '../../shared/contract/clients/stamp.ts';
 import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import type { NodePort } from './port.ts';
@@ -12,8 +12,6 @@ export function leaseOwner({ machine }: NodePort, id: bigint): Client | null {
     ? { address: author.address, certificate: author.certificate, user: author.user }
     : null;
 }
-
-const identityOf = (client: Client) => applicationOf(client) || client.address;
 
 export function noteRevocation({ meter }: NodePort, revoker: Client, owner: Client | null): void {
   if (owner !== null && !isConsole(revoker) && identityOf(owner) !== identityOf(revoker))

@@ -6,7 +6,7 @@ const SLOW_FOR_MS = 3000;
 /** After this long without a sync, the speed of the disk is unknown. */
 const IDLE_MS = 15_000;
 /** An older pause does not explain the current syncs. */
-const PAUSE_COUNTS_MS = 15_000;
+const MAX_PAUSE_AGE_MS = 15_000;
 
 export class RecentSyncs {
   #count = 0;
@@ -23,8 +23,9 @@ export class RecentSyncs {
     else this.#pauseMs = 0;
   }
 
+  /** A much shorter pause does not replace a recent one, because a starved node also has ticks that are on time. */
   recordPause(pauseMs: number, nowMs: number): void {
-    const isOld = nowMs - this.#pausedAtMs > PAUSE_COUNTS_MS;
+    const isOld = nowMs - this.#pausedAtMs > MAX_PAUSE_AGE_MS;
     if (this.#count === 0 || (pauseMs < this.#pauseMs / 2 && !isOld)) return;
     this.#pauseMs = pauseMs;
     this.#pausedAtMs = nowMs;

@@ -105,6 +105,9 @@ export const clientKey = ({ address, certificate, user }: Client) => JSON.string
 /** Clients with the same user, or else the same certificate name, share a node as one application. Empty: no name. */
 export const applicationOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
 
+/** The application, or the address of a client that has no name. */
+export const identityOf = (client: Client) => applicationOf(client) || client.address;
+
 /** The texts by which an operator can select this client: a name, its address, or a name at its address. */
 export function selectorsOf(client: Client): string[] {
   const { address, certificate, user } = client;

@@ -1,7 +1,7 @@
 /** What clients hold at a node: connections, watches, leases and buffered bytes. */
 import * as z from 'zod';
 import { formatBytes } from '../common/wording.ts';
-import { applicationOf, clientKey, clientName, clientSchema } from './client-calls.ts';
+import { clientKey, clientName, clientSchema, identityOf } from './client-calls.ts';
 
 export const resources = ['connections', 'watches', 'leases', 'bufferedBytes'] as const;
 export type Resource = (typeof resources)[number];
@@ -58,7 +58,7 @@ export interface Excess {
 export function excessesIn(rows: readonly Holding[]): Excess[] {
   return resources.flatMap((resource) => {
     const holders = rows.filter(({ excessive }) => excessive?.includes(resource));
-    return [...Map.groupBy(holders, (row) => applicationOf(row) || row.address)].map(([application, same]) => ({
+    return [...Map.groupBy(holders, identityOf)].map(([application, same]) => ({
       client: same[0] && same.length === 1 ? clientName(same[0]) : application,
       resource,
       amount: same.reduce((sum, row) => sum + row[resource], 0),

@@ -24,6 +24,7 @@ const prefixSchema = z.string().nullable();
 /** Rows of each ranking that a node lists, and that it records. */
 export const LISTED_ROWS = 20;
 export const RECORDED_ROWS = 3;
+/** The address of a row that sums the unlisted clients of an application. */
 export const OTHER_ADDRESSES = '*';
 
 const requestSchema = z.object({

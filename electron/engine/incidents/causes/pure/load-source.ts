@@ -1,9 +1,9 @@
 /** Finds the client behind a load, and the limit that ends it. */
 import {
-  applicationOf,
   type Client,
   clientKey,
   clientName,
+  identityOf,
   isConsole,
   type Usage,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
@@ -29,8 +29,6 @@ const MAX_ADVISED_RATE = 100;
 
 type Row = Traffic['clients'][number];
 
-const ownerOf = (client: Client) => applicationOf(client) || client.address;
-
 export interface Source<One extends Client = Row> {
   /** Selects it in a limit. */
   readonly name: string;
@@ -47,7 +45,7 @@ export function mainSource<One extends Client>(
   whole = 0,
 ): Source<One> | null {
   const named = rows.filter(({ address }) => address !== '');
-  for (const [application, same] of Map.groupBy(named, ownerOf)) {
+  for (const [application, same] of Map.groupBy(named, identityOf)) {
     if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
     const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
     return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
@@ -76,10 +74,10 @@ function riseOf(before: Traffic, now: Traffic, by: (row: Usage) => number): (row
   const scaled = (row: Row) => (by(row) * now.spanMs) / before.spanMs;
   const usual = new Map(before.clients.map((row) => [clientKey(row), scaled(row)]));
   const gain = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
-  const [earlier, later] = [Map.groupBy(before.clients, ownerOf), Map.groupBy(now.clients, ownerOf)];
+  const [earlier, later] = [Map.groupBy(before.clients, identityOf), Map.groupBy(now.clients, identityOf)];
   return (row) => {
-    const rows = later.get(ownerOf(row)) ?? [];
-    const net = total(rows, by) - total(earlier.get(ownerOf(row)) ?? [], scaled);
+    const rows = later.get(identityOf(row)) ?? [];
+    const net = total(rows, by) - total(earlier.get(identityOf(row)) ?? [], scaled);
     return net > 0 && gain(row) > 0 ? (gain(row) * net) / total(rows, gain) : 0;
   };
 }

@@ -282,6 +282,7 @@ const held = (revision: number) => ({ ...client('batch'), kind: 'heldLock', coun
 test.each([
   ['revokes leases that are in use', [revoked, revoked, lost], ['limitClient batch at 10.0.0.7 0']],
   ['revokes abandoned leases', [revoked, revoked], []],
+  ['revokes abandoned leases and loses its own', [revoked, revoked, { ...lost, ...client('batch') }], []],
   ['revokes only two leases', [revoked, lost], []],
   ['keeps a lock', [held(7), held(7)], ['revokeLeases batch at 10.0.0.7']],
   ['takes a lock repeatedly', [held(7), held(9)], []],

@@ -1,8 +1,8 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
 import {
-  applicationOf,
   clientKey,
   clientName,
+  identityOf,
   totalOf,
 } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { bytesOf, rankings, type Traffic } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
@@ -123,7 +123,7 @@ function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
 function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undefined {
   const reads = slowest.filter(({ method }) => method === 'KV/Range' || method === 'KV/Txn');
   const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
-  const applications = new Set(similar.map(({ client }) => applicationOf(client) || client.address));
+  const applications = new Set(similar.map(({ client }) => identityOf(client)));
   // A transaction may be a costly read, or a write that only waited.
   return applications.size === 1 ? similar.find(({ method }) => method === 'KV/Range') : undefined;
 }

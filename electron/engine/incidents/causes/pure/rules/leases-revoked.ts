@@ -1,4 +1,5 @@
 /** A client revoked leases that other applications were still renewing. */
+import { identityOf } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeConflicts } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
@@ -23,10 +24,14 @@ export const leasesRevoked: Cause = {
     episodesOf(conflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
       const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + RENEWAL_MS, facts.nowUnixMs) };
       const revoked = total(episode.parts, countOf);
-      const lost = total(conflictsIn(facts, 'lostLease', period), countOf);
+      const revokers = new Set(episode.parts.map(identityOf));
+      const losses = conflictsIn(facts, 'lostLease', period).filter(
+        (row) => revokers.size > 1 || !revokers.has(identityOf(row)),
+      );
+      const lost = total(losses, countOf);
       if (revoked < MIN_REVOCATIONS || lost === 0) return [];
       const client = mainSource(mergeConflicts(episode.parts), countOf)?.name;
-      const failed = `tried to renew a lease that had ended ${times(lost)}`;
+      const failed = `tried ${times(lost)} to renew a lease that had ended`;
       return {
         ...period,
         nodes: [],

@@ -36,7 +36,7 @@ export const lockHeld: Cause = {
           harm: { text: 'Some clients could not acquire a lock', weight: weights.oneClient },
           evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `Clients ${gaveUp}.`)],
           advice: advice(
-            `Check whether ${client} is still making progress. If it hangs, stop it. The lock is released when its lease expires or is revoked.`,
+            `Check whether ${client} is still making progress. If it hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
             { kind: 'revokeLeases', client },
           ),
         };
