@@ -42,6 +42,7 @@ import { reclaimAtStart, reclaimOnTick } from '../server/state/reclaim.ts';
 import { StateKeeper } from '../server/state/state-keeper.ts';
 import { HealthWatch } from '../server/telemetry/health-watch.ts';
 import { MemoryWatch } from '../server/telemetry/memory-watch.ts';
+import { shortageOf } from '../monitoring/metrics/cgroup-pressure.ts';
 import { nodeGlance } from '../server/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
 import { startGate } from './start-gate.ts';
@@ -362,6 +363,7 @@ export class SynodNode {
 
   #glance(): NodeGlance {
     return nodeGlance({
+      readShortage: () => shortageOf(process.pid),
       ...this.#parts,
       self: this.#parts.loaded.self,
       version: VERSION,

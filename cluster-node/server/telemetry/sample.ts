@@ -5,7 +5,7 @@ import type { MemberRole } from '../../shared/contract/cluster/configuration.ts'
 import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';
 import type { SiteReport } from '../../shared/contract/cluster/leader-site.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import type { LoadedCertificates, NodeGlance, Percentiles } from '../../shared/contract/calls/sample.ts';
+import type { LoadedCertificates, NodeGlance, Percentiles, Shortage } from '../../shared/contract/calls/sample.ts';
 import type { ServingReport } from '../../shared/contract/clients/serving.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { Histogram } from '../../monitoring/metrics/histogram.ts';
@@ -78,6 +78,8 @@ export class NodeMeters {
 }
 
 export interface SampleSources {
+  /** Reads kernel files, so it is called only while syncs are slow. */
+  readonly readShortage?: () => Shortage | undefined;
   readonly loaded: {
     readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
     readonly certificates: { readonly loaded: LoadedCertificates };
@@ -150,6 +152,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
     slowSyncMs: meters.recentSyncs.slowMs,
     slowSyncPauseMs: meters.recentSyncs.pauseMs,
+    slowSyncShortage: meters.recentSyncs.slowMs === undefined ? undefined : sources.readShortage?.(),
     log: {
       syncedUpTo: storage.syncedUpTo,
       foundUpTo: storage.foundUpTo,

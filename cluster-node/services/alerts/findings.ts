@@ -128,7 +128,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
       isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
       slowSyncMs: vitals.slowSyncMs,
       isHostBusy: vitals.isHostBusy,
-      shortage: vitals.isHostBusy ? 'cpu' : undefined,
+      shortage: vitals.slowSyncShortage ?? (vitals.isHostBusy ? 'cpu' : undefined),
       pauseMs: vitals.slowSyncPauseMs,
       hasStoodStill: hasStoodStill && memberSlot === self,
     };

@@ -185,11 +185,13 @@ test('an outage that flickered does not count towards the next, which gets the a
   expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free some space');
 });
 
-test('syncs that are slow because of a CPU shortage are not paged as a slow disk', async () => {
+test.each([
+  ['CPU', { isHostBusy: true }],
+  ['memory', { slowSyncShortage: 'memory' }],
+] as const)('syncs that are slow because of a %s shortage are not paged as a slow disk', async (_, shortage) => {
   const site = await calm();
   const serving = { ...quiet, writesTimeOutForMs: 9000 };
-  for (const slot of [1, 2, 3])
-    site.extras.set(slot, { slowSyncMs: 900, slowSyncPauseMs: 700, isHostBusy: true, serving });
+  for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 900, slowSyncPauseMs: 700, ...shortage, serving });
   await site.run(40);
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
   expect(lines.join()).toMatch(/Main cause: all 3 nodes keep stalling.*What to do: Raise any CPU/);

@@ -5,7 +5,7 @@ import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { growthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
-import { type NodeGlance, repeatedCrashesSchema } from '../../shared/contract/calls/sample.ts';
+import { type NodeGlance, repeatedCrashesSchema, shortageSchema } from '../../shared/contract/calls/sample.ts';
 import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
 import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
 
@@ -21,6 +21,7 @@ const vitalsSchema = z.object({
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
   slowSyncPauseMs: z.number().optional(),
+  slowSyncShortage: shortageSchema.optional().catch(undefined),
   isHostBusy: z.boolean().optional(),
   holdsFault: z.boolean().optional(),
   serving: servingReportSchema.optional(),
@@ -66,6 +67,7 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,
     slowSyncPauseMs: glance.slowSyncPauseMs,
+    slowSyncShortage: glance.slowSyncShortage,
     isHostBusy: glance.host?.isBusy,
     holdsFault: glance.faults.length > 0 || undefined,
     inMaintenance: glance.maintenance?.nodeId,

@@ -19,6 +19,9 @@ import { servingReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
+export const shortageSchema = z.enum(['cpu', 'memory']);
+export type Shortage = z.infer<typeof shortageSchema>;
+
 const ratio = z.number().min(0).max(1);
 const nullableCount = z.number().min(0).nullable();
 
@@ -113,6 +116,8 @@ const nodeClaimsSchema = z.object({
   slowSyncMs: z.number().min(0).optional(),
   /** The latest long pause of the event loop during those syncs. Missing for nodes of earlier releases. */
   slowSyncPauseMs: z.number().min(0).optional(),
+  /** What its control group waits for during those syncs. Missing: nothing, or unknown. */
+  slowSyncShortage: shortageSchema.optional().catch(undefined),
   /**
    * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
    * damaged places before that. Nodes of earlier releases do not report this.
@@ -208,9 +213,6 @@ export const diskSampleSchema = z.object({
   queueDepth: z.number().min(0).nullable().default(null),
 });
 export type DiskSample = z.infer<typeof diskSampleSchema>;
-
-export const shortageSchema = z.enum(['cpu', 'memory']);
-export type Shortage = z.infer<typeof shortageSchema>;
 
 const pressureSchema = z.object({ someAvg10: z.number(), fullAvg10: z.number().nullable() }).nullable();
 

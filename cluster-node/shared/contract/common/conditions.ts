@@ -61,6 +61,8 @@ export const NOTICED_COMMIT_MS = 500;
 /** A host gets a warning when it uses these shares of its CPUs, its memory and a disk. */
 export const BUSY_CPU_RATIO = 0.95;
 export const FULL_MEMORY_RATIO = 0.95;
+/** The figure of a control group leaves out the kernel's memory and the program's own pages. */
+export const FULL_CGROUP_RATIO = 0.9;
 export const FULL_DISK_RATIO = 0.85;
 /** A node gets a warning when its database uses this share of the quota. */
 export const FULL_QUOTA_RATIO = 0.9;

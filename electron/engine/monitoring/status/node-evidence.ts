@@ -25,7 +25,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     isDiskHanging,
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
-    shortage: member.service?.shortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
+    shortage: member.service?.shortage ?? sample?.slowSyncShortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
     pauseMs: sample?.slowSyncPauseMs ?? sample?.eventLoopLagMs ?? undefined,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };

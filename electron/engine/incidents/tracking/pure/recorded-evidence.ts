@@ -1,6 +1,11 @@
 /** Makes the judge's evidence from what the nodes have recorded at one moment. */
 import { stops } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  DISK_HANGS_AFTER_MS,
+  FULL_CGROUP_RATIO,
+  FULL_MEMORY_RATIO,
+  SLOW_SYNC_MS,
+} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { servingIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { earlierReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
@@ -49,7 +54,7 @@ export function recordedEvidence(
         absence === null && pendingMs >= DISK_HANGS_AFTER_MS && !hearsay?.isDiskFull && !stops(alarms, 'votes'),
       slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
       isHostBusy: sample !== null && waitsForCpu(sample),
-      shortage: sample && waitsForCpu(sample) ? 'cpu' : undefined,
+      shortage: sample ? shortageIn(sample) : undefined,
       pauseMs: sample?.longestPauseMs ?? undefined,
     };
   });
@@ -73,6 +78,12 @@ export function recordedEvidence(
   const isVoter = (slot: number) =>
     !cluster.nodes.some((node) => node.memberSlot === slot && node.standing !== 'voter');
   return { voters: slots.filter(isVoter), nodes };
+}
+
+function shortageIn(sample: RecordedSample): NodeEvidence['shortage'] {
+  const { cgroupMemoryRatio, memoryUsedRatio } = sample;
+  if ((cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO || (memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO) return 'memory';
+  return waitsForCpu(sample) ? 'cpu' : undefined;
 }
 
 function reachesQuorum(sample: RecordedSample): boolean {

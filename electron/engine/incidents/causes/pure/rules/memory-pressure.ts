@@ -1,5 +1,9 @@
 /** A node stalled while its control group or its host had no memory left. The kernel then reclaims or throttles. */
-import { FULL_MEMORY_RATIO, LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import {
+  FULL_CGROUP_RATIO,
+  FULL_MEMORY_RATIO,
+  LONG_PAUSE_MS,
+} from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
@@ -11,8 +15,6 @@ import { signAbove } from '../signs.ts';
 import { highest, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
-/** The figure of a control group leaves out the kernel's memory and the program's own pages. */
-const FULL_CGROUP_RATIO = 0.9;
 const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
 const LATE_RATIO = 0.4;
