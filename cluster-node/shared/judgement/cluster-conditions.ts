@@ -11,7 +11,8 @@ import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
 import { describeLimit } from '../contract/clients/client-limits.ts';
 import { formatHeld } from '../contract/clients/holdings.ts';
-import { largeHoldersIn, limitsIn } from '../contract/clients/serving.ts';
+import { limitsIn } from '../contract/clients/serving.ts';
+import { largeHoldersIn } from './large-holders.ts';
 
 const PHASES = {
   installing: 'Being set up',
@@ -288,8 +289,8 @@ export const warnings = {
     says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
   },
   clientHoldsMuch: {
-    rule: ({ nodes }) =>
-      largeHoldersIn(nodes.map(({ report }) => report?.serving)).map((excess) => {
+    rule: (now) =>
+      largeHoldersIn(now).map((excess) => {
         const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
         return quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`);
       }),

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { type PathState, pathStates, probedPathSchema } from './probes.ts';
 import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
-import { type Excess, excessesIn, holdingSchema, sumHoldings } from './holdings.ts';
+import { holdingSchema } from './holdings.ts';
 
 /** Why a client keeps failing. Flight records hold a reason by its position, so add new ones at the end. */
 export const refusalReasons = [
@@ -109,10 +109,6 @@ type Reports = readonly (ServingReport | null | undefined)[];
 export function limitsIn(reports: Reports): ActiveLimit[] {
   const all = reports.flatMap((report) => report?.limits ?? []);
   return [...new Map(all.map((limit) => [limit.client, limit])).values()];
-}
-
-export function largeHoldersIn(reports: Reports): Excess[] {
-  return excessesIn(sumHoldings(reports.flatMap((report) => report?.largeHolders ?? [])));
 }
 
 /** The report as figures of the flight record, without the paths to peers. */

@@ -1,8 +1,9 @@
 /** What frees a resource that one client holds too much of. The status and the explanations give the same advice. */
 import type { Excess, Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { largeHoldersIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { largeHoldersIn } from '../../../../cluster-node/shared/judgement/large-holders.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
+import { verdictOf } from './verdict.ts';
 
 const steps: Readonly<Record<Resource, string>> = {
   watches: ', which frees its watches. Then make it cancel the watches that it no longer needs.',
@@ -20,8 +21,8 @@ export function adviceForHolder({ client, resource }: Excess, names: { readonly 
 }
 
 /** For the clients that hold too much of these resources now. */
-export function adviceForHolders({ members, cluster }: ClusterStatus, of: readonly Resource[]): Advice[] {
-  return largeHoldersIn(members.map(({ sample }) => sample?.serving))
+export function adviceForHolders(status: ClusterStatus, of: readonly Resource[]): Advice[] {
+  return largeHoldersIn(verdictOf(status).situation)
     .filter(({ resource }) => of.includes(resource))
-    .map((excess) => adviceForHolder(excess, { cluster: cluster.name }));
+    .map((excess) => adviceForHolder(excess, { cluster: status.cluster.name }));
 }

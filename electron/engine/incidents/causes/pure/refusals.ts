@@ -11,6 +11,7 @@ import { BROKEN_AFTER_MS, type PathState } from '../../../../../cluster-node/sha
 import { pathStateOf } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice, joined } from '../../../state/failures/pure/advice.ts';
+import { isBacklog } from './backlog.ts';
 import { type Found, inChart, nodeSeries, weights } from './cause.ts';
 import { culpritOf, trafficIn } from './culprits.ts';
 import { type IndexedFacts, isCurrent, type NodeFacts, type Sample } from './facts.ts';
@@ -65,7 +66,8 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         if (isCall) return row.calls[refusal.call] ?? 0;
         return 'refusedHandshakes' in row ? (row.refusedHandshakes[refusal.handshake] ?? 0) : 0;
       });
-      const flooder = isCall ? refusedFlooder(facts, episode, refusal.call) : null;
+      const isVictim = isCall && refusal.call === 'overloaded' && isBacklog(facts, episode);
+      const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, refusal.call) : null;
       const who = flooder?.name ?? mostRefused;
       const count = total(episode.parts, countIn);
       const isLasting =

@@ -295,3 +295,28 @@ test.each([
   expect(named()).toHaveLength(expected.length);
   expect(JSON.stringify(withoutClientNames(facts))).not.toContain('batch');
 });
+
+test.each([
+  ['no disk is slow', [], {}, true],
+  ["another node's disk stalls", [3], { longestSyncMs: 3000 }, true],
+  ["its node's disk stalls", [2], { longestSyncMs: 3000 }, false],
+  ['most disks are slow', [1, 3], { fsyncP50Ms: 300 }, false],
+  ['the leader cannot commit', [1], { stalledMs: 3000 }, false],
+])('blame for large pending requests while %s', (_, among, figures, isBlamed) => {
+  suffer(among, figures);
+  record(30, [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
+  expect(advised()).toEqual(isBlamed ? ['limitClient leaky at 10.0.0.7 0'] : []);
+  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('clientHoarding');
+});
+
+test.each([
+  ['after', 23, 'slowDisk 2', []],
+  ['before', 18, 'clientsLoad', ['limitClient shop at 10.0.0.7 1']],
+])('large requests that begin %s a disk stall', (_, from, cause, expected) => {
+  for (const [second, sample] of node(2).samples.slice(21, 31).entries()) sample.longestSyncMs = 1000 * (second + 1);
+  for (const sample of node(2).samples.slice(from, 32))
+    Object.assign(sample, { receivedBytes: 3e7, callP99Ms: 2000, overloadedCalls: 90 });
+  record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 }, receivedBytes: 3e8 })]);
+  expect(named()[0]).toBe(cause);
+  expect([...new Set(advised())]).toEqual(expected);
+});

@@ -4,12 +4,15 @@ import {
   formatHeld,
   type Resource,
 } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { SLOW_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
+import { backlogsAt } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
-import type { Sample } from '../facts.ts';
-import { during, episodesOf, periodOf } from '../periods.ts';
-import { total } from '../statistics.ts';
+import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
+import { during, episodesOf, overlap, periodOf } from '../periods.ts';
+import { median, total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 /** Holdings are recorded every five seconds, so they may have lasted this much longer. */
@@ -27,11 +30,7 @@ export const clientHoarding: Cause = {
   brief: () => 'a client held too much',
   explainsNothing: true,
   find: (facts) => {
-    const windows = facts.nodes.flatMap(({ traffic }) =>
-      traffic.flatMap((window) =>
-        excessesIn(window.holdings ?? []).map(({ resource }) => ({ ...periodOf(window), resource })),
-      ),
-    );
+    const windows = facts.nodes.flatMap((node) => hoardingWindows(facts, node));
     return [...Map.groupBy(windows, ({ resource }) => resource)].flatMap(([resource, same]) =>
       episodesOf(same, WINDOW_MS).flatMap((episode) => {
         const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
@@ -59,6 +58,10 @@ export const clientHoarding: Cause = {
       }),
     );
   },
+  sign: (facts) =>
+    facts.nodes.flatMap(excessWindows).some((window) => overlap(window, facts))
+      ? 'requests accumulated while writes were delayed'
+      : null,
   against: (facts) => {
     // The lists are not kept as long as the samples, and earlier releases record no holdings.
     const isRecorded = facts.nodes.every(({ traffic, samples }) => {
@@ -73,3 +76,22 @@ export const clientHoarding: Cause = {
       : null;
   },
 };
+
+function excessWindows({ traffic }: NodeFacts) {
+  return traffic.flatMap((window) =>
+    excessesIn(window.holdings ?? []).map(({ resource }) => ({ ...periodOf(window), resource })),
+  );
+}
+
+/** Leaves out buffers that filled while requests waited for a disk or a quorum. */
+function hoardingWindows(facts: IndexedFacts, node: NodeFacts) {
+  const windows = excessWindows(node);
+  const backlogs = windows.length > 0 ? backlogsAt(facts, [node]) : [];
+  const wasDelayed = (window: Period) => {
+    const slow = facts.nodes.filter(
+      ({ samples }) => (median(during(samples, window), ({ fsyncP50Ms }) => fsyncP50Ms) ?? 0) >= SLOW_SYNC_MS,
+    );
+    return slow.includes(node) || 2 * slow.length >= facts.nodes.length || during(backlogs, window).length > 0;
+  };
+  return windows.filter((window) => window.resource !== 'bufferedBytes' || !wasDelayed(window));
+}

@@ -10,6 +10,7 @@ import { formatBytes } from '../../../../../../cluster-node/shared/contract/comm
 import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { counted } from '../../../../state/failures/pure/wording.ts';
+import { isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
 import { commitMs, usualCommitMs } from '../effect.ts';
@@ -91,6 +92,7 @@ export const clientsLoad: Cause = {
           total(parts, lengthOf) >= LASTING_MS || parts.some((one) => bytes(one) >= BYTES_PER_SECOND.atMost),
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
+      .filter((episode) => !isBacklog(facts, episode))
       .map((episode) => {
         const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
         const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
@@ -102,7 +104,7 @@ export const clientsLoad: Cause = {
     isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? atWorst(facts, requests, (rate) => {
           const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} per second`;
-          return `Commits did not slow down with a rise in load; a node handled at most ${most}.`;
+          return `Commits did not slow down after a rise in load; a node handled at most ${most}.`;
         })
       : null,
 };
