@@ -202,8 +202,11 @@ function withoutRepeats(
     faultOf,
   }: { rank: (one: Named) => number; matter: Period; faultOf: (one: Named) => Named | undefined },
 ): (Named & Told)[] {
+  // Two clients, or two kinds of refusal, each need their own step.
+  const stepOf = (one: Named) =>
+    one.cause.explainsNothing && one.nodes.length === 0 ? asNextStep(one.advice).nextStep : '';
   const groups = Map.groupBy(all, (one) =>
-    [one.name, (one.fault ? one : faultOf(one))?.text, ...one.nodes.map(({ nodeId }) => nodeId)].join(),
+    [one.name, stepOf(one), (one.fault ? one : faultOf(one))?.text, ...one.nodes.map(({ nodeId }) => nodeId)].join(),
   );
   return [...groups.values()].flatMap((group) => {
     const [first, ...rest] = group.sort(

@@ -17,7 +17,7 @@ test.each<[string, Partial<RecordedSample>, string]>([
   ['cpuStarved', { cpuWaitMs: 400 }, 'wait for a CPU'],
   ['cpuStarved', { cpuRatio: 0.95 }, 'busy'],
   ['paused', { longestPauseMs: 260 }, '260 ms'],
-  ['clientsUnauthorized', { revokedHandshakes: 9 }, '9 times'],
+  ['clientsUnauthorized', { revokedHandshakes: 1 }, 'once'],
   ['certificatesExpired', { expiredHandshakes: 1 }, 'once'],
   ['requestRefused', { tooLargeCalls: 1 }, 'once'],
   ['failover', { believedLeader: 2, leaderBallot: 9 }, 'Failover'],

@@ -13,10 +13,13 @@ export const addressChanged: Cause = {
       cause: 'addressChanged',
       says: () => 'lost its address',
       mend: ({ hostName }) =>
-        advice(`Assign a static address to ${hostName}. To keep the new address, update the host in the fleet.`, {
-          kind: 'checkHosts',
-          hosts: [hostName],
-        }),
+        advice(
+          `Restore the previous address of ${hostName}, and make it static. To keep the new address, update the host in the fleet and apply the plan.`,
+          {
+            kind: 'checkHosts',
+            hosts: [hostName],
+          },
+        ),
     }),
   ],
   against: (facts) => ifLinksAreKnown(facts, 'No node reported that its host lost its address.'),

@@ -20,10 +20,14 @@ export const alarmActivated: Cause = {
       evidence: episode.parts.map((alarm) =>
         inJournal(alarm, alarm.node, `${alarm.node.name} refused puts because of the alarm.`),
       ),
-      advice: advice('Find out who set the alarm and why. Clear it with etcdctl alarm disarm.', {
-        kind: 'readRunbook',
-        runbook: 'quota-reached',
-      }),
+      advice: advice(
+        'Find out who set the alarm and why, and then disarm it.',
+        { kind: 'disarmAlarms' },
+        {
+          kind: 'readRunbook',
+          runbook: 'quota-reached',
+        },
+      ),
     })),
   against: (facts) => (isCurrent(facts) ? 'No node reported an activated alarm.' : null),
 };

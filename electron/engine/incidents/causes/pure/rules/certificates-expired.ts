@@ -69,7 +69,7 @@ function ofCluster(facts: IndexedFacts): Found[] {
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
       advice: advice(
-        'Replace the certificates, and distribute the new client certificates.',
+        "Check the hosts' clocks. If they are correct, replace the certificates, and distribute the new client certificates.",
         wayToRenew(facts.clusterName, facts.keys),
         runbook,
       ),

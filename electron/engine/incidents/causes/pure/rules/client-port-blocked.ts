@@ -32,7 +32,15 @@ const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (ho
     'failed, because the host name did not resolve',
     (host) => advice(`Fix name resolution for ${host} in DNS or in /etc/hosts.`, runbook),
   ],
-  closed: ['were closed immediately', () => advice('Find the client that holds too many connections.', runbook)],
+  closed: [
+    'were closed immediately',
+    () =>
+      advice(
+        "Block the client that holds too many connections. If the connections are needed, raise the cluster's max-connections setting and apply the plan.",
+        { kind: 'showClients' },
+        runbook,
+      ),
+  ],
   unanswered: [
     'were established, but no request arrived',
     (host) =>

@@ -15,7 +15,10 @@ const refusals: readonly Refusal[] = [
   {
     call: 'unauthenticated',
     why: 'authentication is enabled, and the requests had no valid user',
-    advice: advice('Create a user for the client, or disable authentication (etcdctl auth disable, as root).', runbook),
+    advice: advice(
+      "Check the client's password, and make it log in again if its token has expired. If it has no user, create one or disable authentication.",
+      runbook,
+    ),
   },
   {
     call: 'denied',
@@ -30,6 +33,15 @@ const refusals: readonly Refusal[] = [
     why: 'the certificate was issued by another CA',
     advice: access,
     symptomOf: ['peerRefused'],
+  },
+  {
+    handshake: 'revoked',
+    why: 'the certificate had been revoked',
+    advice: advice(
+      'If the client should have access, issue a new certificate to it. Otherwise, stop the client.',
+      { kind: 'showAccess' },
+      runbook,
+    ),
   },
   { handshake: 'noCertificate', why: 'it presented no certificate', advice: access },
   { handshake: 'protocol', why: 'it did not use TLS, or used an unsupported version', advice: access },

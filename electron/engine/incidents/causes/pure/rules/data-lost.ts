@@ -8,7 +8,7 @@ const cause = 'dataLost';
 
 const replace = (node: NodeFacts) =>
   advice(
-    `Check the end of the log of ${node.name} to see what is wrong with its data. If the data cannot be repaired, replace the node.`,
+    `Check the end of the log of ${node.name} to see what is wrong with its data. If the data cannot be repaired, replace the node. If too few nodes remain for a quorum, recover the cluster instead.`,
     showLog(node),
     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
   );

@@ -13,7 +13,7 @@ export const killed: Cause = {
       mend: (node, who) =>
         advice(
           who === undefined
-            ? `If the kill was not intended, find out who sent the signal on ${node.hostName}.`
+            ? `If the kill was not intended, find out who sent the signal on ${node.hostName}. Check its system journal, cron jobs and timers.`
             : `If the kill was not planned, ask ${who} about it.`,
           showLog(node),
         ),

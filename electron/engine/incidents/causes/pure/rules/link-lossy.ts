@@ -56,7 +56,7 @@ export const linkLossy: Cause = {
           text: `${words} lost packets`,
           advice: checkLinks(
             facts,
-            'Check for errors and drops on the interfaces (ip -s link) and on the switches between the hosts, and for traffic that saturates the link.',
+            'Check for errors and drops on the interfaces (ip -s link) and on the switches between the hosts, and for traffic that saturates the link. If only the leader is affected, fail over to another node.',
           ),
           evidence,
           symptomOf: ['cpuStarved', 'packetsCorrupted'],

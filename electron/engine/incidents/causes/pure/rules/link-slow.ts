@@ -39,7 +39,7 @@ export const linkSlow: Cause = {
           text: `${words} took ${duration(roundTripMs)} per round trip`,
           advice: checkLinks(
             facts,
-            'Check for traffic that saturates the link, or a changed route. If the delay persists, raise the election timeout.',
+            'Check for traffic that saturates the link, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
           ),
           evidence: group.parts.map((link) =>
             inChart(

@@ -8,8 +8,9 @@ import { cannotConnect } from '../refusals.ts';
 const cause = 'outOfDescriptors';
 const mend = (node: NodeFacts) =>
   advice(
-    `Close connections that clients do not need, or raise the open file limit for ${node.name} and for ${node.hostName} (fs.file-max).`,
+    `Block any client that leaks connections, or raise the open file limit for ${node.name} (LimitNOFILE, which requires a restart) and for ${node.hostName} (fs.file-max).`,
     showLog(node),
+    { kind: 'showClients' },
   );
 
 export const outOfDescriptors: Cause = {

@@ -10,11 +10,14 @@ import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
 /** A node that is short of memory looks twice in this time for who holds it. */
 const BEFORE_MS = 60_000;
 
-const mend = ({ hostName }: NodeFacts) =>
-  advice(`Add memory to ${hostName}, limit its other programs, or lower the cluster's quota.`, {
-    kind: 'readRunbook',
-    runbook: 'quota-reached',
-  });
+const mend = ({ name, hostName }: NodeFacts) =>
+  advice(
+    `Raise any memory limit on ${name} (MemoryMax of its unit or slice, or the limit of its container). If it has no limit, add memory to ${hostName}, limit its other programs, or delete keys and compact the history.`,
+    {
+      kind: 'readRunbook',
+      runbook: 'quota-reached',
+    },
+  );
 
 export const outOfMemory: Cause = {
   title: 'Out of memory',

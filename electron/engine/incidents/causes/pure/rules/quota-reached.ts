@@ -75,15 +75,18 @@ function fittedEarlierQuota(node: NodeFacts, period: Period): boolean {
   return (highest(full, ({ storeBytes }) => storeBytes) ?? Infinity) < FULL_QUOTA_RATIO * quotaBefore(node, period);
 }
 
-/** Another program matters only if the quota fell because the host had less memory to spare. */
-function quotaTaker(node: NodeFacts, period: Period): string | undefined {
+/** The quota fell because the host had less memory to spare. */
+function lostQuota(node: NodeFacts, period: Period): boolean {
   const usualBytes = quotaBefore(node, period);
-  const hasFallen = during(node.samples, period).some(
+  return during(node.samples, period).some(
     ({ quotaBytes, memoryUsedRatio, cgroupMemoryRatio }) =>
       (quotaBytes ?? usualBytes) < usualBytes &&
       Math.max(memoryUsedRatio ?? 0, cgroupMemoryRatio ?? 0) >= CROWDED_RATIO,
   );
-  const neighbour = hasFallen ? neighbourOf(node, period, 'memory') : undefined;
+}
+
+function quotaTaker(node: NodeFacts, period: Period): string | undefined {
+  const neighbour = lostQuota(node, period) ? neighbourOf(node, period, 'memory') : undefined;
   return neighbour && `${neighbour} on ${node.hostName}`;
 }
 
@@ -119,7 +122,12 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   );
   const writtenBytes = total(source?.rows ?? [], received) - otherBytes;
   const text = 'the keys and their history';
-  const free = advice('Delete unneeded keys and compact the history, or raise the quota.', runbook);
+  const crowded = facts.nodes.filter((node) => lostQuota(node, period)).map(({ hostName }) => ({ name: hostName }));
+  const makeRoom =
+    crowded.length > 0
+      ? `free or add memory on ${namesOf(crowded)}`
+      : 'raise the quota if the hosts have enough memory';
+  const free = advice(`Delete unneeded keys and compact the history, or ${makeRoom}.`, runbook);
   if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
   const keys = new Set(source.rows.map(clientKey));
   const earlier = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms)));

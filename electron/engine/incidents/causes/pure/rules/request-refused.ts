@@ -10,13 +10,16 @@ const refusals: readonly Refusal[] = [
   {
     call: 'tooLarge',
     why: 'the request was too large',
-    advice: advice('Make the client send smaller requests.', runbook),
+    advice: advice(
+      "Make the client send or request less data at a time. For large writes, you can also raise the cluster's max-request-bytes setting and apply the plan.",
+      runbook,
+    ),
   },
   {
     call: 'overloaded',
     why: 'too many requests were waiting, or the response was too expensive',
     advice: advice(
-      'Find the client that sends the most requests or holds the most resources; it may not be the client that was refused.',
+      'Limit the client that sends the most requests or holds the most resources; it may not be the client that was refused.',
       runbook,
     ),
     fix: 'make it paginate its reads, send fewer concurrent requests, and wait before it retries',
@@ -39,7 +42,10 @@ const refusals: readonly Refusal[] = [
   {
     handshake: 'overLimit',
     why: 'the node had too many connections',
-    advice: advice('Find the client that holds too many connections.', runbook),
+    advice: advice(
+      "Block the client that holds too many connections. If the connections are needed, raise the cluster's max-connections setting and apply the plan.",
+      runbook,
+    ),
     symptomOf: ['clientHoarding'],
   },
 ];

@@ -45,7 +45,7 @@ const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
-    `Keep other programs off the data disk of ${hostName}. If it stays slow, move or replace ${name}.`,
+    `Keep other programs off the data disk of ${hostName}, and remove any I/O limit. If the disk stays slow, move or replace ${name}.`,
     { kind: 'checkHosts', hosts: [hostName] },
     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
   );
