@@ -28,7 +28,7 @@ export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
 
 export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {
   readonly nodes: readonly NodeFacts[];
-  /** The samples of all nodes within the period. */
+  /** The samples of all nodes within the period. They are not in time order, so `during` cannot search them. */
   readonly samples: readonly Sample[];
   /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
   readonly focus: Period | null;

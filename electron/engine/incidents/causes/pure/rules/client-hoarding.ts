@@ -37,7 +37,7 @@ export const clientHoarding: Cause = {
         const what = resource === 'connections' ? 'connections' : 'requests';
         const refusals = (sample: Sample) =>
           what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;
-        const refused = total(during(facts.samples, period), refusals);
+        const refused = total(facts.nodes, ({ samples }) => total(during(samples, period), refusals));
         return excessesIn(trafficIn(facts.nodes, episode).holdings ?? [])
           .filter((excess) => excess.resource === resource)
           .map((excess) => ({
