@@ -28,19 +28,22 @@ const UNRESOLVED_MS = 2000;
 
 /**
  * The findings by their part in the story. `todo` has one finding for each different next step. It includes nodes that
- * still have the same problem, even if theirs began too late to explain the effect.
+ * still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
+ * includes a client whose leak has done no harm yet.
  */
 export function findingsIn({
   causes,
+  effect,
   toUnixMs,
 }: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
   const reasons = causes.filter(({ explains }) => explains !== false);
   const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
   const unresolved = others.filter(
     (one) =>
-      one.nodeIds.length > 0 &&
       one.toUnixMs >= toUnixMs - UNRESOLVED_MS &&
-      reasons.some(({ cause }) => cause === one.cause),
+      (one.nodeIds.length > 0
+        ? reasons.some(({ cause }) => cause === one.cause)
+        : effect === null && reasons.length === 0 && one.remedies?.some(({ client }) => client)),
   );
   return {
     reasons,

@@ -10,8 +10,9 @@ const steps = () =>
     .todo.map(({ nextStep }) => nextStep)
     .join('\n');
 
-test('two clients that leak at the same time each get a step', () => {
-  suffer([2], { overloadedCalls: 1 });
+test.each([0, 1])('two clients that leak each get a step, at %i refusals per second', (overloadedCalls) => {
+  suffer([2], { overloadedCalls });
+  facts.toUnixMs = at(35);
   const held = { address: '10.0.0.7', user: null, connections: 1, watches: 9e4, leases: 9e4, bufferedBytes: 0 };
   const holdings = (['watches', 'leases'] as const).map((resource) => ({
     ...held,
@@ -21,6 +22,7 @@ test('two clients that leak at the same time each get a step', () => {
   const lists = { clients: [], methods: [], prefixes: [], slowest: [], largest: [], holdings };
   node(2).traffic = [{ atUnixMs: at(30), spanMs: 10_000, ...lists }];
   expect(steps()).toMatch(/Block leaks-watches.*\nBlock leaks-leases/);
+  expect(explain(facts).effect !== null).toBe(overloadedCalls > 0);
 });
 
 test('two kinds of refusal each get a step', () => {
