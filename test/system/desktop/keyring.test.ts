@@ -68,7 +68,7 @@ describe.skipIf(obstacle !== '')('a password that is to be kept', { timeout: 90_
     await openKeyring(desk);
     const first = await start();
     await first.dialog.getByLabel('Password').fill(PASSWORD, PATIENCE);
-    await first.dialog.getByLabel(/Save it/).check();
+    await first.dialog.getByLabel(/Save the secret/).check();
     await running?.page.getByTestId('prompt-answer').click();
     expect(await first.login).toBe('reachable');
     expect(readFileSync(join(desk.home, '.local/state/synod/secrets.json'), 'utf8')).not.toContain(PASSWORD);

@@ -56,7 +56,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       await press('Connect');
       await here.shown(here.dialog, /cannot be used.*the host was not contacted/);
       expect(await path.getAttribute('aria-invalid')).toBe('true');
-      // The page of an empty fleet has the word too, and stays until the host's row comes.
+      // Wait for the host's row, so that the check below includes it.
       await here.at('host-row-db-1').waitFor();
       expect(await page.locator('body').innerText()).not.toMatch(/refused/);
       await path.fill(consoles.lab.clientKeyPath);
