@@ -16,12 +16,14 @@ import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
 import type { Methods } from './guard.ts';
 import { LeaseShares } from './lease-shares.ts';
 import type { NodePort } from './port.ts';
-import { RequestLane } from './request-lane.ts';
+import { MAX_SEATS, RequestLane } from './request-lane.ts';
 
 /** Clients compete for this long after two of them have sent requests to any nodes. */
 const CONTENDED_MS = 10_000;
 /** How much longer than on an idle cluster a request may take before heavy clients are queued. */
 const TOLERATED_DELAY_MS = 4;
+/** A console competes with the clients once a call has been delayed this long. Faster calls leave a lone client unrestricted. */
+const CONSOLE_DELAY_MS = 250;
 const SEAT_BYTES = 16 * 1024;
 /** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
 const REFUSAL_DELAY_MS = 1000;
@@ -44,6 +46,8 @@ export class FairSharing {
   readonly #lanes: Record<'reads' | 'writes', RequestLane>;
   /** Up to two clients since the last report to the peers. */
   readonly #active = new Set<string>();
+  /** When each peer last reported an active client, by member slot. */
+  readonly #activePeers = new Map<number, number>();
   readonly #latest = { key: '', atMs: -Infinity };
   /** The last request of any client other than the latest. */
   #otherAtMs = -Infinity;
@@ -73,6 +77,7 @@ export class FairSharing {
   /** Call it about twice a second, and send the result to the peers. */
   report(): Omit<SharingReport, 'orders'> {
     this.#hasLeader = this.#port.status().believedLeader !== 0;
+    this.#divideWriteSeats();
     for (const lane of Object.values(this.#lanes)) lane.resume();
     const active = [...this.#active];
     this.#active.clear();
@@ -81,6 +86,8 @@ export class FairSharing {
 
   onPeerReport(memberSlot: number, { active, inUse }: Omit<SharingReport, 'orders'>): void {
     for (const key of active) this.#noteAnywhere(key, nowMs());
+    if (active.length > 0) this.#activePeers.set(memberSlot, nowMs());
+    this.#divideWriteSeats();
     this.limits.onPeerUse(memberSlot, inUse);
   }
 
@@ -126,6 +133,19 @@ export class FairSharing {
     };
   }
 
+  /** All writes go to one leader, which has no more room for them than a single node has. */
+  #divideWriteSeats(): void {
+    for (const [peer, atMs] of this.#activePeers) if (nowMs() - atMs >= CONTENDED_MS) this.#activePeers.delete(peer);
+    this.#lanes.writes.maxSeats = MAX_SEATS / (1 + this.#activePeers.size);
+  }
+
+  /** A console skips the lanes, but not the backlog behind them, which shrinks only while clients compete. */
+  #competeIfSlow({ counts, who }: CountedCall, answer: Answer | Promise<Answer>): Answer | Promise<Answer> {
+    if (!counts || !(answer instanceof Promise)) return answer;
+    const timer = setTimeout(() => this.#note(who.key, nowMs()), this.idleLatencyMs + CONSOLE_DELAY_MS).unref();
+    return answer.finally(() => clearTimeout(timer));
+  }
+
   #unary(path: string, method: UnaryMethod): UnaryMethod {
     const lane = this.#lanes[WRITES.test(path) ? 'writes' : 'reads'];
     const holdsSeat = HOLDS_SEAT.test(path);
@@ -142,7 +162,7 @@ export class FairSharing {
     };
     return (request, call) => {
       const { counted } = call;
-      if (isExempt(counted)) return method(request, call);
+      if (isExempt(counted)) return this.#competeIfSlow(counted, method(request, call));
       const { who, startedAtMs } = counted;
       if (!this.admits(counted, startedAtMs)) {
         call.discard?.();

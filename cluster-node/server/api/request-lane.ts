@@ -37,6 +37,8 @@ export interface LaneRequest {
 }
 
 export class RequestLane {
+  /** The limit for a client that is alone. */
+  maxSeats = MAX_SEATS;
   readonly #options: LaneOptions;
   readonly #queue = new FairQueue<LaneRequest>();
   readonly #seatsOfClients = new Map<string, number>();
@@ -62,7 +64,7 @@ export class RequestLane {
 
   /** The fast path for a client that is alone. If it returns true, call `leave` later; otherwise use `submit`. */
   enter(seats: number, nowMs: number): boolean {
-    if (this.#queue.size > 0 || this.#seats >= MAX_SEATS || this.#options.isContended(nowMs)) return false;
+    if (this.#queue.size > 0 || this.#seats >= this.maxSeats || this.#options.isContended(nowMs)) return false;
     this.#seats += seats;
     return true;
   }
@@ -137,7 +139,7 @@ export class RequestLane {
 
   /** The queue always gets `minSeats`. Otherwise light clients that together fill the lane would starve it. */
   #startInTurn(nowMs: number): void {
-    const limit = this.#options.isContended(nowMs) ? this.#limit : MAX_SEATS;
+    const limit = this.#options.isContended(nowMs) ? this.#limit : this.maxSeats;
     while (this.#seats < limit || this.#seats - this.#bypassSeats < this.#options.minSeats) {
       const request = this.#queue.shift();
       if (request === undefined) return;
