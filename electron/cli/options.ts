@@ -89,7 +89,7 @@ export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): P
   const [fromUnixMs, toUnixMs] = [readTime(from, { nowUnixMs }), readEnd(from, to, { nowUnixMs })];
   if (typeof fromUnixMs !== 'number') throw new UsageError(`--from ${from}: ${fromUnixMs.message}`);
   if (typeof toUnixMs !== 'number') throw new UsageError(`--to ${to}: ${toUnixMs.message}`);
-  if (fromUnixMs > toUnixMs) throw new UsageError('--from must not be later than --to');
+  if (fromUnixMs > toUnixMs) throw new UsageError('--from (or --since) must not be later than --to (or --until)');
   return { fromUnixMs, toUnixMs };
 }
 

@@ -92,6 +92,8 @@ export const clientLimitCommand = command('clients limit <client>', {
         `--${foreign} cannot be used with a limit, which applies to all nodes and starts immediately`,
       );
     const { rate, ttl: durationMs, off } = given;
+    if (given.client.trim() === '')
+      throw new UsageError('the client name is empty. To list the clients: synod clients');
     const client = parsed(clientSelectorSchema, given.client.trim(), 'client');
     if (off) return { kind: 'clientUnlimit', client } as const;
     if (rate === undefined || durationMs === undefined) throw new UsageError('specify --rate and --ttl, or --off');

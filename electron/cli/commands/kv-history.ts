@@ -124,7 +124,7 @@ export const keyHistoryCommands = [
       const written = await answered(client, at.clusterId, () => client.kv.restore(order)).catch((error: unknown) => {
         const failure = failureIn(error);
         if (failure.kind !== 'changeUnknown') throw error;
-        const nextStep = `Check the key once the cluster has a quorum. This command repeats the change only if it was not applied: ${again(pinned)}`;
+        const nextStep = `Check the key once the cluster responds again. This command repeats the change only if it was not applied: ${again(pinned)}`;
         throw new CommandFailure({ ...failure, nextStep });
       });
       printResult(given, { revision: written.revision }, () => `${key} was restored at revision ${written.revision}.`);

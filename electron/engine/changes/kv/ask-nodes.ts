@@ -16,7 +16,7 @@ const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatie
 /** No further node is asked after the nodes that were reached have taken this long. */
 const PATIENCE_MS = 6000;
 const CHECK_KEY =
-  'Check the key once the cluster has a quorum. Repeating the same change is safe: it is not made twice.';
+  'Check the key once the cluster responds again. Repeating the same change is safe: it is not made twice.';
 
 export interface NodesToAsk {
   readonly cluster: string;
