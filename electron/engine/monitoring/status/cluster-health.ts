@@ -41,7 +41,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
-    ...remediesOf([{ remedies }, ...adviceForHolders(status, resources)]),
+    ...remediesOf([{ remedies }, ...adviceForHolders(status, situation, resources)]),
     ...busy,
   };
 }

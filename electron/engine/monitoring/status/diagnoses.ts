@@ -178,7 +178,7 @@ function atCluster({ condition, text: [cause], ofClients }: Finding, status: Clu
   const hasExpired = ({ sample }: MemberStatus) =>
     (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
   const members = condition === 'certificatesExpired' ? status.members.filter(hasExpired) : [];
-  const holders = adviceForHolders(status, (ofClients && SCARCE[ofClients.kind]) ?? []);
+  const holders = adviceForHolders(status, verdictOf(status).situation, (ofClients && SCARCE[ofClients.kind]) ?? []);
   const next =
     holders.length > 0
       ? joined(holders)

@@ -1,9 +1,14 @@
 /** What frees a resource that one client holds too much of. The status and the explanations give the same advice. */
-import type { Excess, Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
+import {
+  type Excess,
+  excessesIn,
+  type Resource,
+  sumHoldings,
+} from '../../../../cluster-node/shared/contract/clients/holdings.ts';
+import type { Situation } from '../../../../cluster-node/shared/judgement/condition.ts';
 import { largeHoldersIn } from '../../../../cluster-node/shared/judgement/large-holders.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
-import { verdictOf } from './verdict.ts';
 
 const steps: Readonly<Record<Resource, string>> = {
   watches: ', which frees its watches. Then make it cancel the watches that it no longer needs.',
@@ -21,8 +26,15 @@ export function adviceForHolder({ client, resource }: Excess, names: { readonly 
 }
 
 /** For the clients that hold too much of these resources now. */
-export function adviceForHolders(status: ClusterStatus, of: readonly Resource[]): Advice[] {
-  return largeHoldersIn(verdictOf(status).situation)
+export function adviceForHolders(status: ClusterStatus, situation: Situation, of: readonly Resource[]): Advice[] {
+  return largeHoldersIn(situation)
     .filter(({ resource }) => of.includes(resource))
     .map((excess) => adviceForHolder(excess, { cluster: status.cluster.name }));
+}
+
+/** For a client that holds too many leases. This must not depend on the verdict, which itself asks for next steps. */
+export function adviceForLeaseHolder({ members, cluster }: ClusterStatus): Advice | undefined {
+  const holdings = sumHoldings(members.flatMap(({ sample }) => sample?.serving?.largeHolders ?? []));
+  const excess = excessesIn(holdings).find(({ resource }) => resource === 'leases');
+  return excess && adviceForHolder(excess, { cluster: cluster.name });
 }

@@ -15,7 +15,7 @@ import { type Refusing, wayOut } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
 import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { waysBack } from './ways-back.ts';
-import { adviceForHolders } from './holder-advice.ts';
+import { adviceForLeaseHolder } from './holder-advice.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -120,7 +120,7 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
   diskFull: freeSpace,
   outOfDescriptors: raiseLimit,
   memoryShort: ({ cluster }, status) =>
-    adviceForHolders(status, ['leases'])[0] ??
+    adviceForLeaseHolder(status) ??
     (status.cluster.settings?.quotaBytes === undefined
       ? advice('Delete keys and compact the history, or add memory to the hosts.', runbook('quota-reached'))
       : advice(
