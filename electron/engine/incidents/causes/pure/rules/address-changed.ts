@@ -15,10 +15,7 @@ export const addressChanged: Cause = {
       mend: ({ hostName }) =>
         advice(
           `Restore the previous address of ${hostName}, and make it static. To keep the new address, update the host in the fleet and apply the plan.`,
-          {
-            kind: 'checkHosts',
-            hosts: [hostName],
-          },
+          { kind: 'checkHosts', hosts: [hostName] },
         ),
     }),
   ],

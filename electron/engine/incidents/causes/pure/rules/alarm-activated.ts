@@ -23,10 +23,7 @@ export const alarmActivated: Cause = {
       advice: advice(
         'Find out who set the alarm and why, and then disarm it.',
         { kind: 'disarmAlarms' },
-        {
-          kind: 'readRunbook',
-          runbook: 'quota-reached',
-        },
+        { kind: 'readRunbook', runbook: 'quota-reached' },
       ),
     })),
   against: (facts) => (isCurrent(facts) ? 'No node reported an activated alarm.' : null),

@@ -25,6 +25,7 @@ export const leasesRevoked: Cause = {
       const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + RENEWAL_MS, facts.nowUnixMs) };
       const revoked = total(episode.parts, countOf);
       const revokers = new Set(episode.parts.map(identityOf));
+      // A client that revokes a lease and then renews it harms only itself.
       const losses = conflictsIn(facts, 'lostLease', period).filter(
         (row) => revokers.size > 1 || !revokers.has(identityOf(row)),
       );

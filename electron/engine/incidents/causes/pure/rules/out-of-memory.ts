@@ -12,11 +12,8 @@ const BEFORE_MS = 60_000;
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
-    `Raise any memory limit on ${name} (MemoryMax of its unit or slice, or the limit of its container). If it has no limit, add memory to ${hostName}, limit its other programs, or delete keys and compact the history.`,
-    {
-      kind: 'readRunbook',
-      runbook: 'quota-reached',
-    },
+    `Raise any memory limit on ${name} (MemoryMax of its unit or slice, or the limit of its container). If it has no limit, add memory to ${hostName}, limit the host's other programs, or delete keys and compact the history.`,
+    { kind: 'readRunbook', runbook: 'quota-reached' },
   );
 
 export const outOfMemory: Cause = {
