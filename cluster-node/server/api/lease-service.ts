@@ -135,9 +135,13 @@ interface KeepAliveParts {
 const RENEWAL_BYTES = 512;
 /** A renewal over a limit waits for a tenth of its lease's time to live, and at most this long. */
 const MAX_RENEWAL_DELAY_MS = 500;
+/** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
+const MAX_DELAYED_PER_LEASE = 16;
 
 class KeepAliveStream implements Conversation {
   readonly #parts: KeepAliveParts;
+  /** The number of renewals that a limit is delaying, by lease. */
+  readonly #delayed = new Map<bigint, number>();
   #underWay = 0;
   #hasEnded = false;
 
@@ -148,6 +152,10 @@ class KeepAliveStream implements Conversation {
   onMessage(bytes: Uint8Array): void {
     const { port, speaker, renewals } = this.#parts;
     const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
+    if (this.#delayed.get(ID) === MAX_DELAYED_PER_LEASE) {
+      speaker.counted.isLimited = true;
+      return speaker.counted.answered(null);
+    }
     speaker.caller.require((rights) => rights.mayWriteLease(ID));
     if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
     noteLeaseClient(port, ID, speaker.counted.who.client);
@@ -155,9 +163,7 @@ class KeepAliveStream implements Conversation {
     const askedAtMs = performance.now();
     // A limit slows down a client that renews in a loop, but costs it no lease.
     const renewed = this.#parts.isOverLimit(speaker.counted.who.client)
-      ? sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1))).then(() =>
-          renewals.renew(ID),
-        )
+      ? this.#delay(ID).then(() => renewals.renew(ID))
       : renewals.renew(ID);
     void renewed.catch(explain).then(
       ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
@@ -171,6 +177,14 @@ class KeepAliveStream implements Conversation {
   }
 
   onClose(): void {}
+
+  async #delay(ID: bigint): Promise<void> {
+    this.#delayed.set(ID, (this.#delayed.get(ID) ?? 0) + 1);
+    await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (this.#parts.port.machine.leases.get(ID)?.ttl ?? 1)));
+    const left = (this.#delayed.get(ID) ?? 1) - 1;
+    if (left === 0) this.#delayed.delete(ID);
+    else this.#delayed.set(ID, left);
+  }
 
   #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
     const { port, speaker, headers } = this.#parts;

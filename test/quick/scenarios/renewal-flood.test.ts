@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import type { Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
+import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
+import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
+import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
+import { until } from '../../fixtures/until.ts';
+
+test.each([
+  { isOverLimit: false, expected: 101 },
+  { isOverLimit: true, expected: 17 },
+])('a flood of renewals spares other leases and later renewals: %j', async ({ isOverLimit, expected }) => {
+  let [pending, responses] = [0, 0];
+  const speaker = {
+    isOpen: true,
+    caller: { require: () => {} },
+    counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
+    room: { take: () => (pending += 1), give: () => (pending -= 1) },
+    say: () => (responses += 1),
+  } as unknown as Speaker;
+  const [, open] = keepAliveMethods(new SingleMachinePort(), () => isOverLimit)[0]!;
+  const stream = open(speaker);
+  for (const round of [1, 2]) {
+    for (const ID of [...Array<bigint>(100).fill(1n), 2n])
+      stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID }));
+    await until('the responses', () => pending === 0);
+    expect(responses).toBe(round * expected);
+  }
+});
