@@ -23,15 +23,16 @@ export function trafficIn(nodes: readonly NodeFacts[], period: Period): Traffic 
 type Row = Traffic['clients' | 'methods' | 'prefixes'][number];
 
 /** The row that has more than half of the total. */
-function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number): One | undefined {
-  return ranked(rows, by).find((row) => by(row) > total(rows, by) / 2);
+function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number, whole = 0): One | undefined {
+  return ranked(rows, by).find((row) => by(row) > Math.max(whole, total(rows, by)) / 2);
 }
 
 /** "api at 10.0.0.7", and ' with KV/Range under "/registry/pods/"'. A part that no one row dominates is null or empty. */
 export function culpritOf(traffic: Traffic, by: (row: Row) => number): { who: string | null; what: string } {
   const client = mostOf(traffic.clients, by);
   const method = mostOf(traffic.methods, by)?.method;
-  const prefix = mostOf(traffic.prefixes, by)?.prefix;
+  // Requests without a key, such as lease renewals, are missing from the list of prefixes.
+  const prefix = mostOf(traffic.prefixes, by, total(traffic.methods, by))?.prefix;
   return {
     who: client === undefined || client.address === '' ? null : clientName(client),
     what: `${method ? ` with ${method}` : ''}${prefix ? ` under "${prefix}"` : ''}`,

@@ -125,7 +125,7 @@ const freezesOf = (node: NodeFacts) =>
   node.samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS && hadWriters(node, pause));
 
 /** Then every quorum has a node whose record is known, or whose disk is known to hang. */
-const isMajorityRead = ({ nodes }: IndexedFacts) =>
+export const isMajorityRead = ({ nodes }: IndexedFacts) =>
   isMajority(nodes.filter((node) => node.problem === null || hangOf(node) !== null).length, nodes.length);
 
 /** A decision between two stops does not end the outage, unless some write was acknowledged in time. */

@@ -320,3 +320,19 @@ test.each([
   expect(named()[0]).toBe(cause);
   expect([...new Set(advised())]).toEqual(expected);
 });
+
+test('traffic from before the database grew does not hide the client that filled it', () => {
+  for (const { samples } of facts.nodes) for (const sample of samples.slice(0, 13)) sample.storeBytes = 2e6;
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(10, [sent('importer', 'KV/Put', { receivedBytes: 60e6 })]);
+  record(20, [sent('sync', 'KV/Txn', { receivedBytes: 6e6 })]);
+  expect(advised()).toEqual(['limitClient sync at 10.0.0.7 0']);
+});
+
+test("a flood of requests without keys is not attributed to another client's prefix", () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const shop = sent('shop', 'KV/Put', {});
+  record(30, [shop, sent('registry', 'Lease/LeaseKeepAlive', { calls: { ok: 50_000 } })]);
+  node(2).traffic![0]!.prefixes = [{ ...shop, prefix: 'shop/' }];
+  expect(sentence()).toContain('(mostly registry at 10.0.0.7 with Lease/LeaseKeepAlive)');
+});

@@ -217,3 +217,18 @@ test('the effect on clients has not ended while their requests still time out', 
   for (const sample of node(2).samples.slice(21)) sample.timedOutCalls = 3;
   expect(timeline()).not.toContain('effect on clients ended');
 });
+
+test.each([
+  ['neither peers nor the console reach', false, 15, true],
+  ['the console reaches', true, 15, false],
+  ['was lost before the period', false, 35, false],
+])('a host that %s', (_, isHostReachable, fromSecond, isCause) => {
+  Object.assign(facts, { fromUnixMs: at(fromSecond), toUnixMs: at(60) });
+  Object.assign(node(1), { samples: [], problem: 'It timed out.', isHostReachable });
+  for (const { samples } of facts.nodes)
+    for (const [second, { peers }] of samples.slice(21).entries()) Object.assign(peers[0]!, nothing(second));
+  node(2).samples[21]!.commitP99Ms = 259;
+  const { report, causes } = explain(facts);
+  expect(report?.title === 'Writes through node-1 stopped: db1 is down or unreachable').toBe(isCause);
+  expect(causes).toMatchObject([{ cause: 'unheard', explains: isCause }]);
+});

@@ -18,6 +18,7 @@ import { highest, total } from '../statistics.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before. */
 const FILLING = { ratio: 0.05, ms: 300_000 };
+const MOSTLY_EMPTY_RATIO = 1 / 3;
 /** For nodes that do not record their size. */
 const SMALLEST_QUOTA_BYTES = 16 * 2 ** 20;
 /** What a node counts for a lease without keys. */
@@ -111,8 +112,22 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
   };
 }
 
+/** The time in which the database filled up. Traffic from when it was still mostly empty did not fill it. */
+function growthBefore(facts: IndexedFacts, period: Period): Period {
+  const recent = endingAt(period.fromUnixMs, FILLING.ms);
+  const smallBytes = MOSTLY_EMPTY_RATIO * sizeIn(facts, period);
+  // A node that has just joined or restarted may be the only one with a small database.
+  const starts = facts.nodes
+    .map(({ samples }) => during(samples, recent))
+    .filter((samples) => samples.length > 0)
+    .map(
+      (samples) => (samples.findLast(({ storeBytes }) => (storeBytes ?? Infinity) <= smallBytes) ?? recent).fromUnixMs,
+    );
+  return { ...recent, fromUnixMs: Math.min(recent.toUnixMs, ...starts) };
+}
+
 function filledByKeys(facts: IndexedFacts, period: Period): Filling {
-  const traffic = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs, FILLING.ms)));
+  const traffic = withUnlisted(trafficIn(facts.nodes, growthBefore(facts, period)));
   const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
   const source = mainSource(traffic.clients, received, total(traffic.methods, received));
   // The lists do not say who called which method, so the bytes of all other methods may be this client's.
