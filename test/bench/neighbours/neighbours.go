@@ -168,7 +168,8 @@ func play(role string, client *clientv3.Client) map[string]float64 {
 		// An earlier round may have enabled authentication.
 		if login(ctx, client, "root", password) != nil {
 			must(client.RoleAdd(ctx, "root"))
-			for _, name := range []string{"root", "quiet", "noisy"} {
+			// The benchmark finds the leader as "operator", and etcd 3.6 reports its status only to the root role.
+			for _, name := range []string{"root", "operator", "quiet", "noisy"} {
 				must(client.UserAdd(ctx, name, password))
 				must(client.UserGrantRole(ctx, name, "root"))
 			}
