@@ -30,7 +30,8 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
   const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
-  const mainSteps = todo.filter(isMain);
+  // A leak that has done no harm yet is not a cause, but it has a next step.
+  const mainSteps = main ? todo.filter(isMain) : todo;
   // Each next step appears once: those of the main cause at the top, the others with their evidence.
   const advised = new Set(
     causes
@@ -65,6 +66,7 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
                 <p className="text-dim">
                   <b className="font-medium text-text">{cause.title}:</b> {cause.text}
                   {cause.explains === false &&
+                    (main || !todo.includes(cause)) &&
                     (cause.isConsequence
                       ? ' (caused by the injected fault)'
                       : ' (occurred in this period, but was not the cause)')}
