@@ -11,7 +11,7 @@ import { SnapshotOffers } from '../server/state/snapshot-offers.ts';
 import type { StateKeeper } from '../server/state/state-keeper.ts';
 import type { NodeParts } from './node-parts.ts';
 
-const UNREADABLE = { ms: 10_000, overText: 'no further read of the log has failed' };
+const UNREADABLE = { ms: 10_000, overText: 'no further log reads have failed' };
 
 export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
   readonly boot: number;

@@ -60,7 +60,11 @@ function recordSelf(nodeDir: string): void {
     if (self) writeRecord(nodeDir, 'supervisor', self);
   } catch (error) {
     // Keep running: on a full disk the node's own error is more useful than this one, and it is reported on the socket.
-    appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `its pid could not be recorded: ${String(error)}`);
+    appendSupervisorLine(
+      join(nodeDir, nodeLayout.logFile),
+      'warn',
+      `could not record the process ID: ${String(error)}`,
+    );
   }
 }
 
@@ -110,7 +114,11 @@ async function watchPauses(nodeDir: string, signal: AbortSignal): Promise<void> 
       const why = 'the process that held its pause was killed or missed the deadline';
       if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `resumed the node: ${why}`);
     } catch (error) {
-      appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `a pause was not ended: ${String(error)}`);
+      appendSupervisorLine(
+        join(nodeDir, nodeLayout.logFile),
+        'warn',
+        `could not resume the paused node: ${String(error)}`,
+      );
     }
     await delay(PAUSE_CHECK_MS, undefined, { signal }).catch(() => undefined);
   }

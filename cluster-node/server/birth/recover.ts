@@ -56,7 +56,7 @@ export async function recoverNode(parts: {
   const quarantine = await readQuarantine(loaded.dataDir);
   if (quarantine !== null && !quarantine.isOver) {
     const trustedUpTo = quarantine.count > 1 ? 0 : quarantine.trustedUpTo;
-    logger.warn({ quarantine, trustedUpTo }, 'building the state again: it was found to differ from the majority');
+    logger.warn({ quarantine, trustedUpTo }, 'rebuilding the state, because it differs from that of the majority');
     await store.dropAbove(trustedUpTo);
   }
   const { members, snapshotRule } = loaded.config;

@@ -5,6 +5,7 @@ import { activatedAlarm } from '../clients/client-port.ts';
 import { LogDisk } from '../loop/log-disk.ts';
 import { MemoryWatch } from '../telemetry/memory-watch.ts';
 import { Alarms } from './alarms.ts';
+import { alarmEvent, logMessageOf } from './event-text.ts';
 
 function watched() {
   const events: object[] = [];
@@ -46,4 +47,9 @@ it('keeps the words by which consoles of earlier releases know that votes or put
   memory.look({ keys: 1, versions: 1, heapBytes: 1, totalBytes: 2 }, 0);
   alarms.raise(activatedAlarm);
   expect(alarms.list().map(({ text }) => alarmKindIn(text))).toEqual(['diskFull', 'memoryShort', 'activated']);
+});
+
+it('the log says that an alarm was cleared', () => {
+  const logged = (isOver: boolean) => logMessageOf(alarmEvent({ kind: 'diskFull', text: 'details' }, { isOver }));
+  expect([false, true].map(logged)).toEqual(['details', 'alarm cleared: details']);
 });

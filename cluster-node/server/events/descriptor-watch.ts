@@ -63,7 +63,7 @@ export class DescriptorWatch {
         'no file descriptor is left, so new connections are lost. Raise the limit on open files (LimitNOFILE, fs.file-max)';
       this.#alarms.raiseFor(
         { kind: 'descriptorsShort', text },
-        { ms: 2 * LOOK_EVERY_MS, overText: 'descriptors are free again' },
+        { ms: 2 * LOOK_EVERY_MS, overText: 'file descriptors are available again' },
       );
     }
     const room = this.#connections + free - RESERVE;

@@ -7,7 +7,7 @@ import type { CoreEvent } from '../../paxos/interface.ts';
 import { type Damage, damageAlarms } from '../../storage/log/damage.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { EventRing } from './event-ring.ts';
-import { alarmEvent, nodeEventOf } from './event-text.ts';
+import { alarmEvent, logMessageOf, nodeEventOf } from './event-text.ts';
 
 /** Limit for events that other nodes can cause with every message. */
 const COMPLAINTS = { atMost: 20, perMs: 10_000 };
@@ -33,8 +33,8 @@ export class EventLog {
 
   record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Omit<NodeEvent, 'sequence' | 'atUnixMs'>>): void {
     const added = this.#events.add({ ballot: null, memberSlot: null, ...event });
-    const { sequence, kind, ballot, memberSlot, text } = added;
-    this.#logger.info({ event: kind, sequence, ballot, memberSlot }, text);
+    const { sequence, kind, ballot, memberSlot } = added;
+    this.#logger.info({ event: kind, sequence, ballot, memberSlot }, logMessageOf(added));
     this.#follower?.(added);
   }
 

@@ -6,6 +6,9 @@ import type { CoreEvent } from '../../paxos/interface.ts';
 
 type Told = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
+/** The console of 0.2.0 recognizes the event of a cleared alarm by this prefix. It does not parse the log. */
+const CLEARED_PREFIX = 'over: ';
+
 const stepDownReasons = {
   noQuorum: 'it lost contact with a quorum',
   higherBallot: 'it saw a higher ballot',
@@ -97,9 +100,13 @@ export function alarmEvent({ kind, memberSlot, text, systemError }: Alarm, { isO
     alarm,
     ballot: null,
     memberSlot: memberSlot ?? null,
-    text: isOver ? `over: ${text}` : text,
+    text: isOver ? `${CLEARED_PREFIX}${text}` : text,
     ...(systemError && { systemError }),
   };
+}
+
+export function logMessageOf({ alarm, text }: Told): string {
+  return alarm?.isOver ? `alarm cleared: ${text.slice(CLEARED_PREFIX.length)}` : text;
 }
 
 function about<K extends CoreEvent['kind']>({ kind, ballot }: { readonly kind: K; readonly ballot: number }) {

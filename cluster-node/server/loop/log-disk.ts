@@ -38,7 +38,7 @@ export class LogDisk {
     const { dataDir, alarms, logger } = this.#parts;
     this.isFull = isStalled && !isOutOfDescriptors(error);
     if (!isStalled) {
-      alarms.clear({ kind: 'outOfDescriptors', text: 'the log has a file descriptor again' });
+      alarms.clear({ kind: 'outOfDescriptors', text: 'a file descriptor is available for the log again' });
       return alarms.clear({ kind: 'diskFull', text: `there is free space for the log in ${dataDir} again` });
     }
     if (!this.isFull) return alarms.raise(outOfDescriptors);

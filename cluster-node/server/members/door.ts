@@ -42,7 +42,7 @@ export class Door {
     const leap = this.#ballots.flawOf(message);
     if (leap !== null) {
       const text = `dropped a message from ${nameOf(from)}: ${leap}; check that node`;
-      const overText = `the messages of ${nameOf(from)} are in order again`;
+      const overText = `the messages of ${nameOf(from)} are valid again`;
       alarms.raiseFor({ kind: 'peerMessage', memberSlot: from, text }, { ms: QUIET_MS, overText });
       return false;
     }

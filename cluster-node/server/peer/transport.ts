@@ -276,7 +276,7 @@ export class Transport {
         if (isStranger()) this.#forget(peer.memberSlot);
       },
       onFailure: (reason) => {
-        logger.warn({ ...where, reason }, 'cannot connect to a peer; trying on');
+        logger.warn({ ...where, reason }, 'cannot connect to a peer; retrying');
         if (isStranger()) this.#forget(peer.memberSlot);
       },
     });

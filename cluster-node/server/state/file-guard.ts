@@ -101,7 +101,7 @@ export class FileGuard {
     this.#loss = null;
     alarms.clear({ kind: 'filesLost', text: 'the state is durable again' });
     const text = `${what}. The node has written ${isOfState ? 'its state' : 'them'} again and lost nothing. Exclude this directory from cleanup and log rotation jobs`;
-    alarms.raiseFor({ kind: 'filesRewritten', text }, { ms: NOTICE_MS, overText: 'no further file was lost' });
+    alarms.raiseFor({ kind: 'filesRewritten', text }, { ms: NOTICE_MS, overText: 'no more files have been lost' });
     onDurable(this.#writtenUpTo);
     return isOfState;
   }

@@ -45,7 +45,7 @@ export class GrantorFile {
         if (Number.parseInt(line, 10) !== crc32(json, this.#seed)) damagedLines++;
         else applyGrantorPage(machine, grantorPageSchema.parse(JSON.parse(json)));
       }
-      if (damagedLines > 0) this.#logger.warn({ damagedLines }, 'skipped damaged grantors of leases');
+      if (damagedLines > 0) this.#logger.warn({ damagedLines }, 'skipped damaged records of lease grantors');
     } catch (err) {
       if ((err as NodeJS.ErrnoException).code !== 'ENOENT')
         this.#logger.warn({ err }, 'could not read the grantors of leases');

@@ -31,7 +31,7 @@ export class LargeWrites {
     if (this.#wereMade || !hasExecutedLarge) return;
     this.#wereMade = true;
     this.#writing = writeFileDurably(this.#path, Buffer.alloc(0)).catch((err: unknown) =>
-      this.#logger.warn({ err }, 'could not note that a large write was made'),
+      this.#logger.warn({ err }, 'could not record a large write'),
     );
   }
 

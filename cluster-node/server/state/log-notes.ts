@@ -59,6 +59,6 @@ export class LogNotes {
     const path = join(this.#dataDir, name);
     this.#writing = this.#writing
       .then(() => (bytes === null ? rm(path, { force: true }) : writeFileDurably(path, bytes)))
-      .catch((err: unknown) => this.#logger.warn({ err, path }, 'a note could not be written'));
+      .catch((err: unknown) => this.#logger.warn({ err, path }, 'could not write a metadata file'));
   }
 }

@@ -133,7 +133,8 @@ export class ReplicaCheck {
     if (logs.oddAt !== this.#savedOddAt) logNotes.saveOddAt((this.#savedOddAt = logs.oddAt));
     this.#noteDiffering();
     const own = ownAlarm(logs, membership);
-    const over = own === null ? 'its log is no longer in doubt' : 'a majority now agrees on one log';
+    const over =
+      own === null ? 'its log no longer conflicts with the logs of its peers' : 'a majority now agrees on one log';
     for (const kind of ['logDiffers', 'logsSplit'] as const) if (kind !== own?.kind) alarms.clear({ kind, text: over });
     if (own !== null) alarms.raise(own);
     for (const memberSlot of membership.slots) {

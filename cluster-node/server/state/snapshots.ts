@@ -229,7 +229,7 @@ export class Snapshots {
     const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
     this.#parts.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
     this.#retryAtMs = Number.POSITIVE_INFINITY;
-    alarms.clear({ kind: 'snapshotFailed', text: 'a snapshot could be taken again' });
+    alarms.clear({ kind: 'snapshotFailed', text: 'a snapshot was written successfully' });
     return snapshot;
   }
 
@@ -257,7 +257,7 @@ export class Snapshots {
     }
     this.#served += 1;
     const { store, logger } = this.#parts;
-    const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer asked for a snapshot');
+    const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer requested a snapshot');
     const open = (maxSlot: Slot | null) => this.#openUndisputed(store, maxSlot);
     void serveSnapshot(socket, open, onEnd).finally(() => {
       this.#served -= 1;
@@ -337,13 +337,13 @@ export class Snapshots {
       const startedMs = performance.now();
       try {
         const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
-        logger.info({ slot, peer: peer.name }, 'got a snapshot');
+        logger.info({ slot, peer: peer.name }, 'received a snapshot');
         const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
         this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
-        alarms.clear({ kind: 'fetchFailed', text: 'a snapshot came from a peer' });
+        alarms.clear({ kind: 'fetchFailed', text: 'a snapshot was received from a peer' });
         return state;
       } catch (error) {
-        logger.warn({ peer: peer.name, err: error }, 'could not get a snapshot');
+        logger.warn({ peer: peer.name, err: error }, 'could not fetch a snapshot');
         onTrouble(`this node is far behind and needs a snapshot: ${(error as Error).message}`);
       }
     }

@@ -46,7 +46,10 @@ export class StateKeeper {
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
-    alarms.clear({ kind: 'fetchFailed', text: 'a peer’s log reached back far enough' });
+    alarms.clear({
+      kind: 'fetchFailed',
+      text: 'the missing entries were received from a peer, so no snapshot is needed',
+    });
     const configuration = configurationAfter(membership.configuration, value);
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);

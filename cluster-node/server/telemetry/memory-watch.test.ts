@@ -24,7 +24,7 @@ test('memory is short before the heap is full, and enough only when there is roo
       true,
       expect.stringMatching(/holds 800000 versions of 710000 keys, and puts are refused.*heap.*etcdctl compaction/),
     ],
-    [false, 'there is memory for more keys again'],
+    [false, 'the data fits within the quota again'],
   ]);
   expect(watch.quotaBytes).toBe(140_000_000);
 });

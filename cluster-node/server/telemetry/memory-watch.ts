@@ -71,7 +71,7 @@ export class MemoryWatch {
     if (isShort === this.isShort && (!isShort || nowMs - this.#toldAtMs < READ_LIMITS_MS)) return;
     this.#toldAtMs = nowMs;
     this.isShort = isShort;
-    if (!isShort) return onChange(false, 'there is memory for more keys again');
+    if (!isShort) return onChange(false, 'the data fits within the quota again');
     const cause =
       quota === chosen
         ? `The cluster's quota is ${formatBytes(quota)}; it can be raised`

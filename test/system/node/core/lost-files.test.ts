@@ -19,7 +19,7 @@ afterEach(() => cluster.close());
 const dataOf = (node: TestNode, ...names: string[]) => join(node.dir, 'data', ...names);
 const filesIn = (node: TestNode, folder: string) =>
   readdirSync(dataOf(node, folder)).map((name) => dataOf(node, folder, name));
-const rewritesOf = (node: TestNode) => node.log.split('over: the state is durable again').length - 1;
+const rewritesOf = (node: TestNode) => node.log.split('alarm cleared: the state is durable again').length - 1;
 const alarmOf = async (node: TestNode, wanted: AlarmKind) =>
   (await node.sample()).activeAlarms.find(({ kind }) => kind === wanted);
 

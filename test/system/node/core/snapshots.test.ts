@@ -104,7 +104,7 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
     40_000,
   );
   await load;
-  expect(absent.log).toContain('"msg":"got a snapshot"');
+  expect(absent.log).toContain('"msg":"received a snapshot"');
   // Whatever came upon it, it went on hearing its leader.
   expect(absent.log).not.toContain('"event":"electionStarted"');
   await cluster.level(cluster.nodes, 40_000);
