@@ -126,6 +126,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
       },
       absence: null,
       isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
+      syncWaitMs: vitals.writePendingMs,
       slowSyncMs: vitals.slowSyncMs,
       isHostBusy: vitals.isHostBusy,
       shortage: vitals.slowSyncShortage ?? (vitals.isHostBusy ? 'cpu' : undefined),

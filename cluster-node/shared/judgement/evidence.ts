@@ -67,6 +67,8 @@ export interface NodeEvidence {
   readonly absenceText?: string | undefined;
   /** A write to its log does not end, by its own word or by the leader's. */
   readonly isDiskHanging: boolean;
+  /** How long the current write to its log has been waiting for the disk. */
+  readonly syncWaitMs?: number | undefined;
   /** Its median sync, while that has been `SLOW_SYNC_MS` or more for some samples. */
   readonly slowSyncMs?: number | undefined;
   /** Its host has no CPU time to spare. */

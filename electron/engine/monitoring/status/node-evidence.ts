@@ -23,6 +23,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     absence,
     absenceText: failure ? asSentence(failure.message) : undefined,
     isDiskHanging,
+    syncWaitMs: sample?.writePendingMs,
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
     shortage: member.service?.shortage ?? sample?.slowSyncShortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),

@@ -45,6 +45,10 @@ export interface Found extends Period {
   readonly strength?: Strength;
   /** It is an injected fault. */
   readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
+  /** The client whose requests and responses filled the buffers. */
+  readonly bufferHolder?: string;
+  /** It stands for a burst of load as well, so it can explain an effect despite `explainsNothing`. */
+  readonly includesLoad?: true;
   /** More exact than the cause's `brief`, the longest first. */
   readonly briefs?: readonly string[];
   /** What to do, with at least one remedy. The remedies need not name the cluster. */

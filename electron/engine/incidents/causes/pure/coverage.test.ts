@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explain } from './explain.ts';
-import { at, calmDown, facts, node } from './records-under-test.ts';
+import { at, calmDown, facts, node, suffer } from './records-under-test.ts';
 
 /** Two nodes restart within a second, and writes stop for the remaining 40 s. */
 beforeEach(() => {
@@ -70,4 +70,17 @@ test('a series of crashes is told to its end, and a slow commit between them doe
     'cause',
     'recovery',
   ]);
+});
+
+test.each([
+  ['short snapshots under load', { writes: 9000, commitP99Ms: 120 }, 200, ['clientsLoad']],
+  ['long snapshots under load', { writes: 9000, commitP99Ms: 120 }, 2000, ['clientsLoad', 'snapshot']],
+  ['snapshots on a slow disk that clients do not notice', { fsyncP50Ms: 400 }, 200, ['slowDisk']],
+])('%s', (_, figures, ms, expected) => {
+  calmDown();
+  suffer([2], figures);
+  for (const second of [22, 25, 28]) node(2).events.push({ atUnixMs: at(second), kind: 'snapshotTaken', text: '', ms });
+  const { causes, sentence } = explain(facts);
+  expect(causes.flatMap(({ cause, explains }) => (explains ? cause : [])).sort()).toEqual(expected);
+  expect(sentence.includes('snapshot')).toBe(expected.includes('snapshot'));
 });

@@ -18,15 +18,15 @@ const ROUTINE_RATIO = 0.5;
 export const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 
 /** The cluster needs a moment to recover after each cause. */
-function uncovered(effect: Period, causes: readonly Period[]): Period[] {
+function uncovered(effect: Period, causes: readonly Period[], recoveryMs = NEAR_MS): Period[] {
   return gapsIn(
     effect,
-    causes.map(({ fromUnixMs, toUnixMs }) => ({ fromUnixMs, toUnixMs: toUnixMs + NEAR_MS })),
+    causes.map(({ fromUnixMs, toUnixMs }) => ({ fromUnixMs, toUnixMs: toUnixMs + recoveryMs })),
   );
 }
 
-const shareOf = (effect: Period, causes: readonly Period[]) =>
-  1 - total(uncovered(effect, causes), lengthOf) / Math.max(1, lengthOf(effect));
+const shareOf = (effect: Period, causes: readonly Period[], recoveryMs = NEAR_MS) =>
+  1 - total(uncovered(effect, causes, recoveryMs), lengthOf) / Math.max(1, lengthOf(effect));
 
 /**
  * `candidates`: every occurrence that could explain the effect. Occurrences of one cause count together, so repeated
@@ -40,13 +40,18 @@ export function coverageOf(facts: Period, effect: Period | null, candidates: rea
     toUnixMs: Math.min(effect.toUnixMs, known.toUnixMs),
   };
   const byName = Map.groupBy(candidates, ({ name }) => name);
-  const shares = new Map([...byName].map(([name, same]) => [name, seen ? shareOf(seen, same) : 1]));
+  const sharesWith = (recoveryMs: number) =>
+    new Map([...byName].map(([name, same]) => [name, seen ? shareOf(seen, same, recoveryMs) : 1]));
+  const shares = sharesWith(NEAR_MS);
   const share = ({ name }: Named) => shares.get(name) ?? 0;
   const isMinor = (ratio: number) => seen !== null && ratio < MINOR_RATIO && (1 - ratio) * lengthOf(seen) >= LATE_MS;
   const began = ({ name }: Named) => effect !== null && (byName.get(name) ?? []).some((one) => beginsWith(one, effect));
   const isUnexplained = seen !== null && isMinor(shareOf(seen, candidates));
   const hasFullCause = candidates.some((one) => share(one) >= COVERED_RATIO && !one.fault && began(one));
-  const isCoincidence = (one: Named) => one.cause.isRoutine && share(one) < ROUTINE_RATIO;
+  // With the time to recover, short routine events would cover any effect of the load that makes them frequent.
+  const hasBetterCause = candidates.some((one) => !one.cause.isRoutine && share(one) >= COVERED_RATIO && began(one));
+  const routineShares = hasBetterCause ? sharesWith(0) : shares;
+  const isCoincidence = ({ cause, name }: Named) => cause.isRoutine && (routineShares.get(name) ?? 0) < ROUTINE_RATIO;
   return {
     accountsFor: (one: Named) => !isUnexplained && !isCoincidence(one) && !(hasFullCause && isMinor(share(one))),
     /** A cause that had long been there without this effect counts half, as does a fault that did nothing. */

@@ -43,3 +43,16 @@ test('repeated interruptions of one node are counted, including those in which i
   Object.assign(node(2).samples[39] ?? {}, { longestPauseMs: 4000 });
   expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20 (and once more, 14 s in total).');
 });
+
+test.each([
+  [50, '30 s'],
+  [24, '4 s'],
+])('timeouts after a short outage count while a node is starved, until second %i', (until, value) => {
+  for (const { samples } of facts.nodes)
+    for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
+  for (const sample of node(1).samples.slice(21, 51)) sample.timedOutCalls = 5;
+  for (const sample of node(1).samples.slice(21, until + 1)) Object.assign(sample, { lateMs: 900, cpuWaitMs: 900 });
+  const { report } = explain(facts);
+  expect(report?.title).toBe('Writes stopped: node-1 starved of CPU');
+  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value });
+});

@@ -38,10 +38,25 @@ export interface Effect extends Evidence {
   readonly isHarm: boolean;
   /** Follows the time, if it happened more than once. */
   readonly again?: string;
+  /** The whole time in which requests failed, if the effect is only the worst part of it. */
+  readonly impact?: Period;
 }
 
 export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
-  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
+  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}${effect.impact ? `, and some requests failed ${facts.when(effect.impact)}` : ''}`;
+
+/** Adds the failures that adjoin the effect while its causes last. A new leader, for example, does not help the clients of a starved node. */
+export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly Period[]): Effect {
+  if (effect.isHarm) return effect;
+  // Failures that continue after the period must not appear to end with it.
+  const recorded = { ...facts, samples: facts.nodes.flatMap(({ samples }) => samples) };
+  const failing = episodesOf([...failures(recorded), ...timeouts(recorded)]);
+  const attributable = whenAtLeast(2, [...failing, ...episodesOf(causes)]);
+  const whole = episodesOf([effect, ...attributable], PATIENCE_MS).find(({ parts }) => parts.includes(effect));
+  return whole && lengthOf(whole) - lengthOf(effect) > 2 * PATIENCE_MS
+    ? { ...effect, impact: periodOf(whole) }
+    : effect;
+}
 
 /** The worst thing within the period, or within its focus. null: clients noticed nothing. */
 export function effectOf(

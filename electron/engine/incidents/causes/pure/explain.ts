@@ -3,10 +3,11 @@ import { listed } from '../../../../../cluster-node/shared/contract/common/wordi
 import type { Explanation, Facts, Finding } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
+import { withBurstsFolded } from './bursts.ts';
 import type { Named } from './cause.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
-import { type Effect, effectInWords, effectOf } from './effect.ts';
+import { type Effect, effectInWords, effectOf, withImpact } from './effect.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
@@ -38,12 +39,13 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   if (empty !== null)
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
   const all = findAll(facts);
-  const distinct = withSymptomsFolded(all);
+  const sources = withSymptomsFolded(all);
   const effect = effectOf(
     facts,
-    distinct,
+    sources,
     incident?.crashes?.map((crash) => widened(crash, NEAR_MS)),
   );
+  const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.focus ?? facts;
   // An effect outlasts its cause, but never comes before it.
   const isTimely = (one: Period) => overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
@@ -57,21 +59,27 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     isIdle,
   } = withFaults(distinct, matter, (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one));
   const coverage = coverageOf(facts, effect, distinct.filter(isCandidate));
-  const explains = (one: Named) => isCandidate(one) && coverage.accountsFor(one);
+  // Without an effect, a routine event is worth naming only if nothing else happened.
+  const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
+  const isIncidental = ({ cause }: Named) => cause.isRoutine && effect === null && hasUnusual;
+  const explains = (one: Named) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
     faultOf,
   });
   const reasons = coverage.mainFirst(found.filter(explains), isIdle);
-  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !faultOf(one));
+  const beside = found.filter(
+    (one) => isTimely(one) && !explains(one) && !isBystander(one) && !isIncidental(one) && !faultOf(one),
+  );
   const guilty = distinct.filter((one) => one.fault && explains(one));
   const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
   const missing = missingRecords(facts);
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
-  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
+  const timed = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
+  const shown = timed && withImpact(facts, timed, distinct.filter(explains));
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
@@ -167,9 +175,10 @@ function sayUnread(nodes: readonly NodeFacts[]): string {
   return `The flight record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
 }
 
-function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {
-  if (effect === null) return !cause.explainsNothing || harm !== undefined;
-  return effect.isHarm ? harm?.text === effect.text : !cause.explainsNothing;
+function canExplain({ cause, harm, includesLoad }: Named, effect: Effect | null): boolean {
+  const affectsWrites = includesLoad ?? !cause.explainsNothing;
+  if (effect === null) return affectsWrites || harm !== undefined;
+  return effect.isHarm ? harm?.text === effect.text : affectsWrites;
 }
 
 export function withSymptomsFolded(all: readonly Named[]): Named[] {

@@ -38,7 +38,9 @@ interface Findings extends Omit<Course, 'period'> {
 export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const { effect, reasons, isOpen } = findings;
   const same = reasons.filter(({ name }) => name === reasons[0]?.name);
-  const [period = null] = effect ? [effect] : episodesOf([...same, ...findings.exits], Number.POSITIVE_INFINITY);
+  const [period = null] = effect
+    ? [impactOf(effect)]
+    : episodesOf([...same, ...findings.exits], Number.POSITIVE_INFINITY);
   const causes = briefsOf(same, isOpen);
   const isUnrecorded = facts.samples.length === 0;
   const deletions = deletionsIn(facts);
@@ -48,7 +50,8 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
   );
   // An incident is shown with its duration, so only an effect of another length needs that figure.
-  const hasOwnDuration = !findings.incident || (effect !== null && lengthOf(effect) !== lengthOf(findings.incident));
+  const hasOwnDuration =
+    !findings.incident || (effect !== null && lengthOf(impactOf(effect)) !== lengthOf(findings.incident));
   const [largest] = deletions;
   return {
     title: largest && !effect ? `${deletedKeys(largest)} were deleted` : (titleOf(effect, causes) ?? otherwise),
@@ -59,6 +62,8 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     series: proofOf(facts, findings),
   };
 }
+
+const impactOf = (effect: Effect) => (effect.impact ? { ...effect.impact, text: effect.text } : effect);
 
 /** The main cause in a few words, and in fewer. Empty: none is known. */
 function briefsOf(same: readonly Named[], isOpen: boolean): string[] {

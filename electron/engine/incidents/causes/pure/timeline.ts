@@ -62,10 +62,18 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
       .slice(0, Math.max(1, MOST_REASONS + 1 - reasons.length))
       .map((one) => afterCause(line('event', one.fromUnixMs, clauseOf(one)))),
     ...(effect
-      ? [afterCause(line('effect', effect.fromUnixMs, `${effect.text}${effect.again ? ` (${effect.again})` : ''}`))]
+      ? [
+          afterCause(
+            line(
+              'effect',
+              effect.fromUnixMs,
+              `${effect.text}${effect.impact ? ` for ${lasted(effect)}` : ''}${effect.again ? ` (${effect.again})` : ''}`,
+            ),
+          ),
+        ]
       : []),
     ...ends.slice(0, 1),
-    ...outcomeOf(facts, effect, whole).map(afterElection),
+    ...outcomeOf(facts, effect && { ...effect, ...effect.impact }, whole).map(afterElection),
     ...repeats
       .filter((_, at) => at === 0 || at >= repeats.length - 2)
       .map((one) => line('cause', one.fromUnixMs, clauseOf(one))),

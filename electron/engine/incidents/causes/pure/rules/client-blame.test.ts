@@ -300,6 +300,7 @@ test.each([
   ['no disk is slow', [], {}, true],
   ["another node's disk stalls", [3], { longestSyncMs: 3000 }, true],
   ["its node's disk stalls", [2], { longestSyncMs: 3000 }, false],
+  ['most disks stall', [1, 3], { longestSyncMs: 3000 }, false],
   ['most disks are slow', [1, 3], { fsyncP50Ms: 300 }, false],
   ['the leader cannot commit', [1], { stalledMs: 3000 }, false],
 ])('blame for large pending requests while %s', (_, among, figures, isBlamed) => {
@@ -335,4 +336,16 @@ test("a flood of requests without keys is not attributed to another client's pre
   record(30, [shop, sent('registry', 'Lease/LeaseKeepAlive', { calls: { ok: 50_000 } })]);
   node(2).traffic![0]!.prefixes = [{ ...shop, prefix: 'shop/' }];
   expect(sentence()).toContain('(mostly registry at 10.0.0.7 with Lease/LeaseKeepAlive)');
+});
+
+test.each([
+  ['stay full after its burst', 'leaky', [30, 40, 50], 'clientHoarding'],
+  ['drain after its burst', 'leaky', [30], 'clientsLoad'],
+  ["stay full after another client's burst", 'api', [30, 40, 50], 'clientsLoad'],
+])("a client's buffers %s", (_, sender, seconds, cause) => {
+  suffer([2], { okCalls: 4000, commitP99Ms: 120 });
+  const burst = [sent(sender, 'Watch/Watch', { calls: { ok: 40_000 } })];
+  for (const second of seconds)
+    record(second, second === 30 ? burst : [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
+  expect(explain(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
 });

@@ -4,15 +4,13 @@ import {
   formatHeld,
   type Resource,
 } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { SLOW_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
-import { backlogsAt } from '../backlog.ts';
+import { backlogTestFor } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
 import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
 import { during, episodesOf, overlap, periodOf } from '../periods.ts';
-import { median, total } from '../statistics.ts';
+import { total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 /** Holdings are recorded every five seconds, so they may have lasted this much longer. */
@@ -44,6 +42,10 @@ export const clientHoarding: Cause = {
             ...period,
             nodes: [],
             text: `the client ${excess.client} held ${formatHeld(excess)}`,
+            ...(resource === 'bufferedBytes' && {
+              briefs: ['a client kept the buffers full'],
+              bufferHolder: excess.client,
+            }),
             remark: refused > 0 ? `${what} were refused ${times(refused)} because of resource limits` : undefined,
             ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
             evidence: [
@@ -86,12 +88,7 @@ function excessWindows({ traffic }: NodeFacts) {
 /** Leaves out buffers that filled while requests waited for a disk or a quorum. */
 function hoardingWindows(facts: IndexedFacts, node: NodeFacts) {
   const windows = excessWindows(node);
-  const backlogs = windows.length > 0 ? backlogsAt(facts, [node]) : [];
-  const wasDelayed = (window: Period) => {
-    const slow = facts.nodes.filter(
-      ({ samples }) => (median(during(samples, window), ({ fsyncP50Ms }) => fsyncP50Ms) ?? 0) >= SLOW_SYNC_MS,
-    );
-    return slow.includes(node) || 2 * slow.length >= facts.nodes.length || during(backlogs, window).length > 0;
-  };
+  if (windows.length === 0) return [];
+  const wasDelayed = backlogTestFor(facts, node);
   return windows.filter((window) => window.resource !== 'bufferedBytes' || !wasDelayed(window));
 }

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import type { Situation } from './condition.ts';
+import { largeHoldersIn } from './large-holders.ts';
+
+const holding = {
+  address: '10.0.0.7',
+  certificate: 'api',
+  user: null,
+  bufferedBytes: 9e7,
+  excessive: ['bufferedBytes'],
+};
+
+test.each([
+  ['nothing waits', {}, [{}, {}], 1],
+  ["its node's disk stalls", { syncWaitMs: 1500 }, [{}, {}], 0],
+  ['a pause prolongs a sync', { syncWaitMs: 1500, pauseMs: 1400 }, [{}, {}], 1],
+  ["another node's disk stalls", {}, [{ syncWaitMs: 1500 }, {}], 1],
+  ['most disks are slow', {}, [{ syncWaitMs: 1500 }, { slowSyncMs: 80 }], 0],
+  ['the leader cannot commit', {}, [{ report: { serving: { stalledMs: 3000 } } }, {}], 0],
+])('blame for full buffers while %s', (_, own, others, count) => {
+  const nodes = [{ ...own, report: { serving: { largeHolders: [holding] } } }, ...others];
+  expect(largeHoldersIn({ nodes, quorum: { hasQuorum: true } } as unknown as Situation)).toHaveLength(count);
+});
