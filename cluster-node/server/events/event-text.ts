@@ -6,7 +6,7 @@ import type { CoreEvent } from '../../paxos/interface.ts';
 
 type Told = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
-/** The console of 0.2.0 recognizes the event of a cleared alarm by this prefix. It does not parse the log. */
+/** The console of 0.1.1 recognizes the event of a cleared alarm by this prefix. It does not parse the log. */
 const CLEARED_PREFIX = 'over: ';
 
 const stepDownReasons = {
