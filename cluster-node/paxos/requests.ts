@@ -16,6 +16,8 @@ import { MESSAGE_BYTES, type Parcel, SendWindow } from './send-window.ts';
 import { isFull } from './undecided-limits.ts';
 
 const MAX_HOPS = 2;
+/** A value this many times smaller than the average pending one adds little to a full send window. */
+const SMALL_RATIO = 64;
 
 /** The current route of a value to a leader. */
 export interface ProposalRoute {
@@ -189,7 +191,7 @@ export class ClientRequests {
     if (outcome === 'notLeader') {
       const next = route.next(request.sequence + pending.attempts);
       if (next === 0) return;
-      if (pending.parcel === null && this.#forwards.roomBytes === 0 && !options.isUrgent?.(value))
+      if (pending.parcel === null && this.#forwards.roomBytes === 0 && !this.#skipsWindow(value))
         return this.#waitForRoom(pending);
       pending.parcel ??= this.#forwards.send(value.length + MESSAGE_BYTES, out.nowMs);
       out.send(next, { kind: 'forward', request, value, hops: 0 });
@@ -198,6 +200,12 @@ export class ClientRequests {
     const waitMs = options.electionTimeoutMs * (pending.attempts === 0 ? 1 : 2);
     pending.retryAtMs = outcome === 'proposed' ? Number.POSITIVE_INFINITY : out.nowMs + waitMs;
     pending.attempts += 1;
+  }
+
+  /** Otherwise each large value ahead of it would cost it one pass through the leader's whole backlog. */
+  #skipsWindow(value: Uint8Array): boolean {
+    const isSmall = (value.length + MESSAGE_BYTES) * SMALL_RATIO * this.count < this.#bytes;
+    return isSmall || this.#parts.options.isUrgent?.(value) === true;
   }
 
   #waitForRoom(pending: Pending): void {

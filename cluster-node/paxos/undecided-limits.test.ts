@@ -33,3 +33,10 @@ test('an urgent value passes the requests that wait for the send window', () => 
   for (const [at, text] of ['a'.repeat(4096), 'b', '!'].entries()) cluster.propose(first, text, at + 1);
   expect(cluster.messagesOf(first, 'forward').map(({ request }) => request.sequence)).toEqual([1, 3]);
 });
+
+test('a few small values pass much larger ones that wait for the send window', () => {
+  const { cluster, first } = stalled({ maxBatchBytes: 4096 });
+  for (const [at, text] of ['a'.repeat(10_000), 'b'.repeat(10_000), 'c', 'd', 'e'].entries())
+    cluster.propose(first, text, at + 1);
+  expect(cluster.messagesOf(first, 'forward').map(({ request }) => request.sequence)).toEqual([1, 3, 4]);
+});
