@@ -158,7 +158,7 @@ export function createClientServer(
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
       ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
-      ...keepAliveMethods(port, (client) => !sharing.limits.admits(client)),
+      ...keepAliveMethods(port, (client) => !sharing.limits.admits(client), sharing.paceRenewal.bind(sharing)),
       ...lockMethods(port, bounds.maxRequestBytes, sharing),
     ]),
   });

@@ -1,51 +1,123 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
+import { explain } from './calls.ts';
 import { FairSharing } from './fair-sharing.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
-import type { NodePort } from './port.ts';
+import { type NodePort, NodeUnavailableError } from './port.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
-/** Takes 64 seats. */
-const LARGE = new Uint8Array(1024 * 1024 - 1);
-/** The first request beyond the limit passes as that of a light client. */
-const BYPASS = 1;
+const LARGE = new Uint8Array(1_000_000);
+const SMALL = new Uint8Array(10);
+/** The first requests beyond the limit pass as those of a light client. */
+const BYPASS = 2;
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** A put stays in `running` until the test finishes it. */
+/** A write stays in `running` until the test finishes it, also after it has timed out. */
 function node() {
-  const sharing = new FairSharing({ status: () => ({ believedLeader: 1 }) } as NodePort, () => {});
   const running: (() => void)[] = [];
-  const method: UnaryMethod = () => new Promise((resolve) => running.push(() => resolve(new Uint8Array())));
+  const write = (timeoutMs: number) =>
+    new Promise<Uint8Array>((resolve, reject) => {
+      running.push(() => resolve(SMALL));
+      if (timeoutMs < Infinity) setTimeout(() => reject(new NodeUnavailableError('timeout', true)), timeoutMs);
+    });
+  const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
+  const sharing = new FairSharing({ status: () => ({ believedLeader: 1 }), propose } as unknown as NodePort, () => {});
+  const method: UnaryMethod = (_, { timeoutMs }) => write(timeoutMs).catch(explain);
   const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), conversations: new Map() });
-  const put = (certificate: string, count: number) => {
-    const who = { key: certificate, client: { address: '10.0.0.1', certificate, user: null } };
-    const call = { timeoutMs: 60_000, counted: { counts: true, who, startedAtMs: performance.now() } } as Call;
-    for (let sent = 0; sent < count; sent++) void methods.get(PUT)?.(LARGE, call);
+  const send = async (name: string, request: Uint8Array, timeoutMs: number) =>
+    methods.get(PUT)?.(request, { timeoutMs, counted: countedOf(name) } as Call);
+  const put = (name: string, count: number) => {
+    for (let sent = 0; sent < count; sent++) void send(name, SMALL, Infinity);
   };
-  return { sharing, running, put };
+  return { sharing, running, send, put };
 }
 
-test('a lone client has 48 MiB of writes in flight, divided among the nodes that it still uses', async () => {
+function countedOf(certificate: string) {
+  const who = { key: certificate, client: { address: '10.0.0.1', certificate, user: null } };
+  return { counts: true, who, startedAtMs: performance.now() } as Call['counted'];
+}
+
+/** 64 callers send large writes to a disk that completes `perSync` writes in each of 100 syncs. */
+async function flood({ syncMs = 400, perSync = 1, timeoutMs = 7000, isContended = false }) {
+  const { sharing, running, send } = node();
+  const seen = { succeeded: 0, longestBacklog: 0 };
+  const call = (): void =>
+    void send('shop', LARGE, timeoutMs)
+      .then(
+        () => seen.succeeded++,
+        () => {},
+      )
+      .then(call);
+  for (let caller = 0; caller < 64; caller++) call();
+  for (let sync = 0; sync < 100; sync++) {
+    if (isContended) sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
+    await vi.advanceTimersByTimeAsync(syncMs);
+    seen.longestBacklog = Math.max(seen.longestBacklog, running.length);
+    for (const finish of running.splice(0, perSync)) finish();
+  }
+  return seen;
+}
+
+test.for([false, true])(
+  'large writes keep a slow disk busy with a short backlog (contended: %s)',
+  async (isContended) => {
+    const { succeeded, longestBacklog } = await flood({ isContended });
+    expect(longestBacklog).toBeLessThanOrEqual(3);
+    expect(succeeded).toBeGreaterThan(95);
+  },
+);
+
+test('a lone client fills a fast link with a long round trip', async () => {
+  expect((await flood({ syncMs: 100, perSync: 4 })).succeeded).toBeGreaterThan(380);
+});
+
+test('writes that time out do not make room for more while they are in the backlog', async () => {
+  expect((await flood({ timeoutMs: 100 })).longestBacklog).toBeLessThanOrEqual(6);
+});
+
+test('only repeated renewals are delayed, and only while clients compete', () => {
+  const { sharing, put } = node();
+  const paces = (name: string, leases: bigint[]) => [
+    ...new Set(leases.map((lease) => sharing.paceRenewal(countedOf(name), lease, performance.now()))),
+  ];
+  const loop = Array<bigint>(3000).fill(0n);
+  put('shop', 1);
+  expect(paces('shop', loop)).toEqual(['immediate']);
+  put('quiet', 1);
+  expect(paces('shop', loop)).toEqual(['immediate', 'delayed', 'surplus']);
+  expect(
+    paces(
+      'shop',
+      loop.map((_, at) => BigInt(at + 1)),
+    ),
+  ).toEqual(['immediate']);
+  expect(paces('quiet', [0n, 0n])).toEqual(['immediate']);
+  expect(paces(CONSOLE_USER, loop)).toEqual(['immediate']);
+  vi.advanceTimersByTime(500);
+  expect(paces('shop', [0n])).toEqual(['immediate']);
+});
+
+test("a lone client's seats are divided among the nodes at which it still writes", async () => {
   const { sharing, running, put } = node();
-  for (const peer of [2, 3]) sharing.onPeerReport(peer, { active: ['shop'], inUse: [] });
-  sharing.onPeerReport(4, { active: [], inUse: [] });
-  put('shop', 100);
+  for (const peer of [2, 3, 4]) sharing.onPeerReport(peer, { active: ['shop'], isWriting: peer < 4, inUse: [] });
+  put('shop', 3100);
+  expect([sharing.report().isWriting, sharing.report().isWriting]).toEqual([true, false]);
   const runningAfter = async (ms: number) => {
     await vi.advanceTimersByTimeAsync(ms);
     sharing.report();
     await vi.advanceTimersByTimeAsync(1);
     return running.length;
   };
-  expect(await runningAfter(500)).toBe(16 + BYPASS);
-  expect(await runningAfter(10_000)).toBe(48);
+  expect(await runningAfter(500)).toBe(1024 + BYPASS);
+  expect(await runningAfter(10_000)).toBe(3072);
 });
 
 test.for([
-  { tookMs: 200, admitted: 48 + BYPASS, active: ['shop'] },
-  { tookMs: 300, admitted: 1, active: [CONSOLE_USER, 'shop'] },
-])('after a console call of $tookMs ms, $admitted large puts run at once', async ({ tookMs, admitted, active }) => {
+  { tookMs: 200, admitted: 100, active: ['shop'] },
+  { tookMs: 300, admitted: 32, active: [CONSOLE_USER, 'shop'] },
+])('after a console call of $tookMs ms, $admitted puts run at once', async ({ tookMs, admitted, active }) => {
   const { sharing, running, put } = node();
   put(CONSOLE_USER, 1);
   await vi.advanceTimersByTimeAsync(tookMs);

@@ -11,12 +11,15 @@ import { RENEWAL_METHOD } from './call-counting.ts';
 import { fail } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
-import { tooManyRequests } from './grpc-frame.ts';
+import { GrpcError, tooManyRequests } from './grpc-frame.ts';
 import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
 import type { Methods } from './guard.ts';
+import { LeaseRenewals } from './lease-renewals.ts';
 import { LeaseShares } from './lease-shares.ts';
-import type { NodePort } from './port.ts';
+import { type NodePort, NodeUnavailableError } from './port.ts';
+import { type Pace, RenewalPace } from './renewal-pace.ts';
 import { MAX_SEATS, RequestLane } from './request-lane.ts';
+import { WriteWindow } from './write-window.ts';
 
 /** Clients compete for this long after two of them have sent requests to any nodes. */
 const CONTENDED_MS = 10_000;
@@ -24,10 +27,16 @@ const CONTENDED_MS = 10_000;
 const TOLERATED_DELAY_MS = 4;
 /** A console competes with the clients once a call has been delayed this long. Faster calls leave a lone client unrestricted. */
 const CONSOLE_DELAY_MS = 250;
-const SEAT_BYTES = 16 * 1024;
+/** How much longer than on an idle cluster large writes may take before even a client that is alone is queued. */
+const BACKLOG_MS = 200;
+/** With fast disks, a shorter backlog costs throughput whenever a busy node stalls. */
+const MIN_BACKLOG_MS = 500;
+/** The leader's limit on undecided slots keeps a backlog of smaller writes down to a few batches. */
+const SMALL_WRITE_BYTES = 1024;
+const NO_LEASE = 0n;
 /** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
 const REFUSAL_DELAY_MS = 1000;
-/** A request with less time left after the queue is not started. */
+/** A request with less time left after the queue, besides twice the current latency, is not started. */
 const MIN_TIME_LEFT_MS = 50;
 
 const WRITES = /\/(Put|Txn|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
@@ -44,10 +53,14 @@ export class FairSharing {
   idleLatencyMs = 0;
   readonly #port: NodePort;
   readonly #lanes: Record<'reads' | 'writes', RequestLane>;
+  readonly #window = new WriteWindow(() => Math.max(MIN_BACKLOG_MS, this.idleLatencyMs + BACKLOG_MS));
+  readonly #renewalPace = new RenewalPace();
+  /** A renewal of no lease changes nothing, and is decided after the writes that the leader already has. */
+  readonly #barriers: LeaseRenewals;
   /** Up to two clients since the last report to the peers. */
   readonly #active = new Set<string>();
-  /** When each peer last reported an active client, by member slot. */
-  readonly #activePeers = new Map<number, number>();
+  /** When each peer last reported a client's write, by member slot. */
+  readonly #writingPeers = new Map<number, number>();
   readonly #latest = { key: '', atMs: -Infinity };
   /** The last request of any client other than the latest. */
   #otherAtMs = -Infinity;
@@ -57,16 +70,16 @@ export class FairSharing {
     this.#port = port;
     this.limits = new ClientLimits(nowMs, onLimitsChanged);
     this.leases = new LeaseShares(port);
+    this.#barriers = new LeaseRenewals(port, { isPatient: false });
     const common = {
       nowMs,
       afterTurn: (run: () => void) => void setImmediate(run),
       targetMs: () => this.idleLatencyMs + TOLERATED_DELAY_MS,
-      // Without a leader, a queue would only keep clients from learning that there is none.
-      isContended: (atMs: number) => this.#hasLeader && atMs - this.#otherAtMs < CONTENDED_MS,
+      isContended: (atMs: number) => this.#isContended(atMs),
     };
     this.#lanes = {
       reads: new RequestLane({ ...common, minSeats: 8, minSeatsPerMs: 0 }),
-      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 0.2 }),
+      writes: new RequestLane({ ...common, minSeats: 32, minSeatsPerMs: 0.2, window: this.#window }),
     };
   }
 
@@ -81,12 +94,15 @@ export class FairSharing {
     for (const lane of Object.values(this.#lanes)) lane.resume();
     const active = [...this.#active];
     this.#active.clear();
-    return { active, inUse: this.limits.takeInUse() };
+    const { writes } = this.#lanes;
+    const isWriting = writes.isInUse;
+    writes.isInUse = false;
+    return { active, isWriting, inUse: this.limits.takeInUse() };
   }
 
-  onPeerReport(memberSlot: number, { active, inUse }: Omit<SharingReport, 'orders'>): void {
+  onPeerReport(memberSlot: number, { active, isWriting, inUse }: Omit<SharingReport, 'orders'>): void {
     for (const key of active) this.#noteAnywhere(key, nowMs());
-    if (active.length > 0) this.#activePeers.set(memberSlot, nowMs());
+    if (isWriting) this.#writingPeers.set(memberSlot, nowMs());
     this.#divideWriteSeats();
     this.limits.onPeerUse(memberSlot, inUse);
   }
@@ -95,6 +111,12 @@ export class FairSharing {
   admits(counted: CountedCall, atMs = nowMs()): boolean {
     counted.isLimited = !this.limits.admits(counted.who.client, atMs);
     return !counted.isLimited;
+  }
+
+  /** Counts a renewal. A client that is alone may renew as often as it likes. */
+  paceRenewal(counted: CountedCall, lease: bigint, atMs: number): Pace {
+    if (!this.#isContended(atMs) || isExempt(counted)) return 'immediate';
+    return this.#renewalPace.next(counted.who.key, lease, atMs);
   }
 
   /** Call it before granting a lease. Throws GrpcError if the client's leases are about to fill the quota. */
@@ -106,13 +128,12 @@ export class FairSharing {
    * Queues a call of the Lock or Election service. Resolves to a function that frees its seats, and may be called
    * repeatedly. The call frees them before it waits for a lock, or waiters would keep the holder from unlocking.
    */
-  async takeSeats(counted: CountedCall, requestBytes: number): Promise<() => void> {
+  async takeSeats(counted: CountedCall, bytes: number): Promise<() => void> {
     if (isExempt(counted)) return () => {};
     const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
-    const seats = 1 + Math.floor(requestBytes / SEAT_BYTES);
-    let release: (() => void) | null = lane.enter(seats, nowMs())
-      ? () => lane.leave(seats)
-      : await new Promise<() => void>((start) => lane.submit({ who: counted.who, seats, start }));
+    let release: (() => void) | null = lane.enter(bytes, nowMs())
+      ? () => lane.leave(bytes)
+      : await new Promise<() => void>((start) => lane.submit({ who: counted.who, bytes, start }));
     return () => {
       release?.();
       release = null;
@@ -133,10 +154,25 @@ export class FairSharing {
     };
   }
 
+  /** Without a leader, a queue would only keep clients from learning that there is none. */
+  #isContended(atMs: number): boolean {
+    return this.#hasLeader && atMs - this.#otherAtMs < CONTENDED_MS;
+  }
+
+  /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that has been written. */
+  #releaseAfterFailure(release: () => void): (error: unknown) => void {
+    return (failure) => {
+      const cause = failure instanceof GrpcError ? failure.cause : null;
+      if (this.#hasLeader && cause instanceof NodeUnavailableError && cause.mayHaveHappened)
+        this.#barriers.renew(NO_LEASE).then(release, release);
+      else release();
+    };
+  }
+
   /** All writes go to one leader, which has no more room for them than a single node has. */
   #divideWriteSeats(): void {
-    for (const [peer, atMs] of this.#activePeers) if (nowMs() - atMs >= CONTENDED_MS) this.#activePeers.delete(peer);
-    this.#lanes.writes.maxSeats = MAX_SEATS / (1 + this.#activePeers.size);
+    for (const [peer, atMs] of this.#writingPeers) if (nowMs() - atMs >= CONTENDED_MS) this.#writingPeers.delete(peer);
+    this.#lanes.writes.maxSeats = MAX_SEATS / (1 + this.#writingPeers.size);
   }
 
   /** A console skips the lanes, but not the backlog behind them, which shrinks only while clients compete. */
@@ -156,7 +192,8 @@ export class FairSharing {
         if (isGrant) this.checkLeaseShare(call.counted);
         return (answer = method(request, call));
       } finally {
-        if (holdsSeat && answer instanceof Promise) answer.then(release, release);
+        if (holdsSeat && answer instanceof Promise)
+          answer.then(release, request.length < SMALL_WRITE_BYTES ? release : this.#releaseAfterFailure(release));
         else release();
       }
     };
@@ -169,9 +206,9 @@ export class FairSharing {
         return refuseLater(call.timeoutMs);
       }
       this.#note(who.key, startedAtMs);
-      const seats = 1 + Math.floor(request.length / SEAT_BYTES);
-      if (lane.enter(seats, startedAtMs)) return run(request, call, () => lane.leave(seats));
-      return queued(lane, { call, seats }, (rest, release) => run(request, rest, release));
+      const bytes = request.length;
+      if (lane.enter(bytes, startedAtMs)) return run(request, call, () => lane.leave(bytes));
+      return queued(lane, { call, bytes }, (rest, release) => run(request, rest, release));
     };
   }
 
@@ -211,23 +248,26 @@ export class FairSharing {
 
 function queued(
   lane: RequestLane,
-  { call, seats }: { readonly call: Call; readonly seats: number },
+  { call, bytes }: { readonly call: Call; readonly bytes: number },
   run: (call: Call, release: () => void) => Answer | Promise<Answer>,
 ): Promise<Answer> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
+    const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
+    const expires = (latencyMs: number) => {
+      const neededMs = Math.min(MIN_TIME_LEFT_MS + 2 * latencyMs, call.timeoutMs / 2);
+      if (call.counted.counts && leftMs() >= neededMs) return false;
+      reject(new GrpcError(etcdErrors.timeout.code, etcdErrors.timeout.message));
+      return true;
+    };
     const start = (release: () => void) => {
-      const timeoutMs = call.timeoutMs - (nowMs() - queuedAtMs);
       try {
-        if (call.counted.counts && timeoutMs >= Math.min(MIN_TIME_LEFT_MS, call.timeoutMs / 2))
-          return resolve(run({ ...call, timeoutMs }, release));
-        release();
-        fail(etcdErrors.timeout);
+        resolve(run({ ...call, timeoutMs: leftMs() }, release));
       } catch (error) {
         reject(error);
       }
     };
-    lane.submit({ who: call.counted.who, seats, start });
+    lane.submit({ who: call.counted.who, bytes, start, expires });
   });
 }
 

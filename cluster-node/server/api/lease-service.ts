@@ -17,6 +17,7 @@ import type { Call, UnaryMethod } from './grpc-server.ts';
 import { noteLeaseClient } from './lease-clients.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
+import type { FairSharing } from './fair-sharing.ts';
 import { settled } from './settled.ts';
 import { proposePermitted } from './propose-permitted.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
@@ -107,6 +108,7 @@ function randomId(): bigint {
 export function keepAliveMethods(
   port: NodePort,
   isOverLimit: KeepAliveParts['isOverLimit'] = () => false,
+  paceOf: KeepAliveParts['paceOf'] = () => 'immediate',
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const patient = new LeaseRenewals(port);
@@ -117,6 +119,7 @@ export function keepAliveMethods(
       speaker,
       headers,
       isOverLimit,
+      paceOf,
       renewals: speaker.caller.isPatient ? patient : impatient,
     });
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
@@ -129,11 +132,12 @@ interface KeepAliveParts {
   readonly renewals: LeaseRenewals;
   /** Counts a renewal against the operator's limits. */
   readonly isOverLimit: (client: Client) => boolean;
+  readonly paceOf: FairSharing['paceRenewal'];
 }
 
 /** Approximate memory of a renewal in progress. */
 const RENEWAL_BYTES = 512;
-/** A renewal over a limit waits for a tenth of its lease's time to live, and at most this long. */
+/** A delayed renewal waits for a tenth of its lease's time to live, and at most this long. */
 const MAX_RENEWAL_DELAY_MS = 500;
 /** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
 const MAX_DELAYED_PER_LEASE = 16;
@@ -142,6 +146,8 @@ class KeepAliveStream implements Conversation {
   readonly #parts: KeepAliveParts;
   /** The number of renewals that a limit is delaying, by lease. */
   readonly #delayed = new Map<bigint, number>();
+  /** The same for renewals that fair sharing is delaying. */
+  readonly #paced = new Map<bigint, number>();
   #underWay = 0;
   #hasEnded = false;
 
@@ -156,15 +162,19 @@ class KeepAliveStream implements Conversation {
       speaker.counted.isLimited = true;
       return speaker.counted.answered(null);
     }
+    const askedAtMs = performance.now();
+    const pace = this.#parts.paceOf(speaker.counted, ID, askedAtMs);
+    if (pace === 'surplus' && this.#paced.has(ID)) return speaker.counted.answered(null);
     speaker.caller.require((rights) => rights.mayWriteLease(ID));
     if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
     noteLeaseClient(port, ID, speaker.counted.who.client);
     this.#underWay += 1;
-    const askedAtMs = performance.now();
-    // A limit slows down a client that renews in a loop, but costs it no lease.
-    const renewed = this.#parts.isOverLimit(speaker.counted.who.client)
-      ? this.#delay(ID).then(() => renewals.renew(ID))
-      : renewals.renew(ID);
+    // A delay slows down a client that renews in a loop, but costs it no lease.
+    const isOverLimit = this.#parts.isOverLimit(speaker.counted.who.client);
+    const renewed =
+      isOverLimit || pace !== 'immediate'
+        ? this.#delay(ID, isOverLimit ? this.#delayed : this.#paced).then(() => renewals.renew(ID))
+        : renewals.renew(ID);
     void renewed.catch(explain).then(
       ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
       (error: unknown) => speaker.fail(error),
@@ -178,12 +188,12 @@ class KeepAliveStream implements Conversation {
 
   onClose(): void {}
 
-  async #delay(ID: bigint): Promise<void> {
-    this.#delayed.set(ID, (this.#delayed.get(ID) ?? 0) + 1);
+  async #delay(ID: bigint, counts: Map<bigint, number>): Promise<void> {
+    counts.set(ID, (counts.get(ID) ?? 0) + 1);
     await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (this.#parts.port.machine.leases.get(ID)?.ttl ?? 1)));
-    const left = (this.#delayed.get(ID) ?? 1) - 1;
-    if (left === 0) this.#delayed.delete(ID);
-    else this.#delayed.set(ID, left);
+    const left = (counts.get(ID) ?? 1) - 1;
+    if (left === 0) counts.delete(ID);
+    else counts.set(ID, left);
   }
 
   #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {

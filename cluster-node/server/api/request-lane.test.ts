@@ -37,7 +37,7 @@ function simulate(callers: readonly Who[], { perMs = 10, idleMs = 1, isContended
         running.push({ dueMs: nowMs + idleMs, finish });
       };
       if (lane.enter(1, nowMs)) start(() => lane.leave(1));
-      else lane.submit({ who, seats: 1, start });
+      else lane.submit({ who, bytes: 1, start });
     }
   }
   const slowestMs = (who: Who) => Math.max(...served.filter((one) => one.who === who).map(({ tookMs }) => tookMs));
@@ -80,12 +80,12 @@ test("a burst of short requests does not wait for another client's long ones", (
     afterTurn: (run) => turns.push(run),
   });
   const started = { long: 0, short: 0 };
-  for (const who of many(100, () => client('noisy'))) lane.submit({ who, seats: 1, start: () => started.long++ });
+  for (const who of many(100, () => client('noisy'))) lane.submit({ who, bytes: 1, start: () => started.long++ });
   const start = (release: () => void) => {
     started.short++;
     release();
   };
-  for (const who of many(20, () => quiet)) lane.submit({ who, seats: 1, start });
+  for (const who of many(20, () => quiet)) lane.submit({ who, bytes: 1, start });
   for (const turn of turns) turn();
   expect(started).toEqual({ long: 8, short: 20 });
 });

@@ -9,18 +9,27 @@
 import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { FairQueue } from './fair-queue.ts';
+import type { WriteWindow } from './write-window.ts';
 
 /** Three quarters of what the core accepts. The rest is left to lease renewals and consoles. */
 export const MAX_SEATS = 3072;
+const SEAT_BYTES = 16 * 1024;
 const SHRINK = 0.75;
 const GROW = 1.2;
 /** A client with fewer seats is not queued. */
 const LIGHT_SEATS = 2;
 
+const seatsOf = (bytes: number) => 1 + Math.floor(bytes / SEAT_BYTES);
+
 export interface LaneOptions {
   readonly minSeats: number;
-  /** The limit always allows this rate, so that a slow disk is not mistaken for overload. */
+  /**
+   * The limit always allows this rate of small requests, so that a slow disk is not mistaken for overload. The same rate
+   * of large requests could exceed what the disk writes, and the limit would then grow with the backlog.
+   */
   readonly minSeatsPerMs: number;
+  /** Also limits a client that is alone. Light clients bypass it. */
+  readonly window?: WriteWindow;
   /** The limit shrinks if even the fastest request of a round takes longer. */
   readonly targetMs: () => number;
   readonly isContended: (nowMs: number) => boolean;
@@ -31,19 +40,27 @@ export interface LaneOptions {
 
 export interface LaneRequest {
   readonly who: KeyedClient;
-  readonly seats: number;
+  readonly bytes: number;
   /** Must not throw, and must call `release` once. */
   readonly start: (release: () => void) => void;
+  /** Called when its turn comes, with the time that it would probably take. If it returns true, it is not started. */
+  readonly expires?: (latencyMs: number) => boolean;
 }
 
 export class RequestLane {
   /** The limit for a client that is alone. */
   maxSeats = MAX_SEATS;
+  /** Set by every request. The owner may reset it. */
+  isInUse = false;
+  /** How long the latest request from the queue took once it had started. */
+  #latencyMs = 0;
   readonly #options: LaneOptions;
   readonly #queue = new FairQueue<LaneRequest>();
   readonly #seatsOfClients = new Map<string, number>();
   readonly #seatsOfApplications = new Map<string, number>();
   #seats = 0;
+  /** A moving average over the requests that took their turn. */
+  #seatsPerRequest = 1;
   /** The part of `#seats` that light clients took without waiting for their turn. */
   #bypassSeats = 0;
   /** While clients compete. */
@@ -63,27 +80,35 @@ export class RequestLane {
   }
 
   /** The fast path for a client that is alone. If it returns true, call `leave` later; otherwise use `submit`. */
-  enter(seats: number, nowMs: number): boolean {
+  enter(bytes: number, nowMs: number): boolean {
+    this.isInUse = true;
     if (this.#queue.size > 0 || this.#seats >= this.maxSeats || this.#options.isContended(nowMs)) return false;
-    this.#seats += seats;
+    if (!this.#hasWindow(nowMs)) return false;
+    this.#seats += seatsOf(bytes);
+    this.#options.window?.take(bytes);
     return true;
   }
 
-  leave(seats: number): void {
-    this.#seats -= seats;
+  leave(bytes: number): void {
+    this.#seats -= seatsOf(bytes);
+    this.#options.window?.give(bytes);
     if (this.#queue.size > 0) this.#askForTurn();
   }
 
   submit(request: LaneRequest): void {
-    const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit;
-    if (hasRoom || (this.#isLight(request.who) && !this.#queue.has(request.who)))
-      this.#start(request, this.#options.nowMs(), !hasRoom);
+    const nowMs = this.#options.nowMs();
+    const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit && this.#hasWindow(nowMs);
+    if (hasRoom || (this.#isLight(request.who) && !this.#queue.has(request.who))) this.#start(request, nowMs, !hasRoom);
     else this.#queue.push(request.who, request);
   }
 
   /** Call it when the competition may have ended, or no request finishes. */
   resume(): void {
     if (this.#queue.size > 0) this.#askForTurn();
+  }
+
+  #hasWindow(nowMs: number): boolean {
+    return this.#options.window?.hasRoom(nowMs) ?? true;
   }
 
   /** A thousand light clients of one application are not light together. */
@@ -95,8 +120,10 @@ export class RequestLane {
   }
 
   #start(request: LaneRequest, startedAtMs: number, isBypass: boolean): void {
-    if (isBypass) this.#bypassSeats += request.seats;
-    this.#charge(request.who, request.seats);
+    const seats = seatsOf(request.bytes);
+    if (isBypass) this.#bypassSeats += seats;
+    else this.#options.window?.take(request.bytes);
+    this.#charge(request.who, seats);
     // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
     request.start(() => {
       this.#finished.push({ request, startedAtMs, isBypass });
@@ -122,8 +149,14 @@ export class RequestLane {
     let latestStartMs = -Infinity;
     const finished = this.#finished;
     for (const { request, startedAtMs, isBypass } of finished) {
-      if (isBypass) this.#bypassSeats -= request.seats;
-      this.#charge(request.who, -request.seats);
+      const seats = seatsOf(request.bytes);
+      if (isBypass) this.#bypassSeats -= seats;
+      else {
+        this.#options.window?.give(request.bytes);
+        this.#seatsPerRequest += (seats - this.#seatsPerRequest) / 8;
+        this.#latencyMs = nowMs - startedAtMs;
+      }
+      this.#charge(request.who, -seats);
       latestStartMs = Math.max(latestStartMs, startedAtMs);
     }
     this.#finished = [];
@@ -133,7 +166,7 @@ export class RequestLane {
     // Otherwise each request of a short burst would wait for a long request of another client to end.
     for (const { request } of finished) {
       const next = this.#queue.size > 0 && this.#isLight(request.who) && this.#queue.shiftOf(request.who);
-      if (next) this.#start(next, nowMs, true);
+      if (next && !next.expires?.(0)) this.#start(next, nowMs, true);
     }
   }
 
@@ -141,9 +174,10 @@ export class RequestLane {
   #startInTurn(nowMs: number): void {
     const limit = this.#options.isContended(nowMs) ? this.#limit : this.maxSeats;
     while (this.#seats < limit || this.#seats - this.#bypassSeats < this.#options.minSeats) {
+      if (!this.#hasWindow(nowMs)) return;
       const request = this.#queue.shift();
       if (request === undefined) return;
-      this.#start(request, nowMs, false);
+      if (!request.expires?.(this.#latencyMs)) this.#start(request, nowMs, false);
     }
   }
 
@@ -151,7 +185,8 @@ export class RequestLane {
     const { minSeats, minSeatsPerMs, targetMs } = this.#options;
     const { fastestMs } = this.#round;
     const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
-    this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, minSeatsPerMs * fastestMs, this.#limit * factor));
+    const floor = (minSeatsPerMs * fastestMs) / this.#seatsPerRequest;
+    this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, floor, this.#limit * factor));
     this.#round = { beganAtMs: nowMs, fastestMs: Infinity };
   }
 }

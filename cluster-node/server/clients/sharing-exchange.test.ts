@@ -23,7 +23,7 @@ function start(self: number) {
   const sharing = {
     limits,
     idleLatencyMs: 0,
-    report: () => ({ active: [], inUse: limits.takeInUse() }),
+    report: () => ({ active: [], isWriting: false, inUse: limits.takeInUse() }),
     onPeerReport: (from: number, { inUse }: { inUse: string[] }) => limits.onPeerUse(from, inUse),
   };
   const exchange = new SharingExchange({

@@ -81,7 +81,7 @@ export class SharingExchange {
     this.#activeLimits = activeLimits;
     const peers = this.#parts.peers();
     this.#estimate(Math.max(0, ...peers.map(({ roundTripMs }) => roundTripMs ?? 0)));
-    const { active, inUse } = sharing.report();
+    const { active, isWriting, inUse } = sharing.report();
     const before = this.#sentAtMs;
     this.#sentAtMs = new Map();
     for (const { member } of peers) {
@@ -89,7 +89,7 @@ export class SharingExchange {
       const isDue = nowMs - sentAtMs >= REPEAT_MS;
       this.#sentAtMs.set(member, isDue ? nowMs : sentAtMs);
       const orders = isDue ? sharing.limits.orders() : [];
-      if (active.length + inUse.length + orders.length > 0) send(member, { active, inUse, orders });
+      if (active.length + inUse.length + orders.length > 0) send(member, { active, isWriting, inUse, orders });
     }
   }
 

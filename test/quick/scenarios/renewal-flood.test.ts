@@ -7,23 +7,32 @@ import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 
 test.each([
-  { isOverLimit: false, expected: 101 },
-  { isOverLimit: true, expected: 17 },
-])('a flood of renewals spares other leases and later renewals: %j', async ({ isOverLimit, expected }) => {
-  let [pending, responses] = [0, 0];
-  const speaker = {
-    isOpen: true,
-    caller: { require: () => {} },
-    counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
-    room: { take: () => (pending += 1), give: () => (pending -= 1) },
-    say: () => (responses += 1),
-  } as unknown as Speaker;
-  const [, open] = keepAliveMethods(new SingleMachinePort(), () => isOverLimit)[0]!;
-  const stream = open(speaker);
-  for (const round of [1, 2]) {
-    for (const ID of [...Array<bigint>(100).fill(1n), 2n])
-      stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID }));
-    await until('the responses', () => pending === 0);
-    expect(responses).toBe(round * expected);
-  }
-});
+  { isOverLimit: false, pace: 'immediate', expected: 101 },
+  { isOverLimit: false, pace: 'delayed', expected: 101 },
+  { isOverLimit: false, pace: 'surplus', expected: 2 },
+  { isOverLimit: true, pace: 'immediate', expected: 17 },
+] as const)(
+  'a flood of renewals spares other leases and later renewals: %j',
+  async ({ isOverLimit, pace, expected }) => {
+    let [pending, responses] = [0, 0];
+    const speaker = {
+      isOpen: true,
+      caller: { require: () => {} },
+      counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
+      room: { take: () => (pending += 1), give: () => (pending -= 1) },
+      say: () => (responses += 1),
+    } as unknown as Speaker;
+    const [, open] = keepAliveMethods(
+      new SingleMachinePort(),
+      () => isOverLimit,
+      () => pace,
+    )[0]!;
+    const stream = open(speaker);
+    for (const round of [1, 2]) {
+      for (const ID of [...Array<bigint>(100).fill(1n), 2n])
+        stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID }));
+      await until('the responses', () => pending === 0);
+      expect(responses).toBe(round * expected);
+    }
+  },
+);

@@ -33,6 +33,8 @@ export type AgedOrders = z.infer<typeof agedOrdersSchema>;
 export const sharingReportSchema = z.object({
   /** The `clientKey` of up to two clients that have sent requests since the last report. */
   active: z.array(z.string()),
+  /** Whether any of the node's clients has sent a write since then. */
+  isWriting: z.boolean().default(true),
   /** The limits whose clients have sent requests since then. */
   inUse: z.array(z.string()),
   orders: agedOrdersSchema,
