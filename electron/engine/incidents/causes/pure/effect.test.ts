@@ -1,5 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
+import { type Effect, effectInWords, withImpact } from './effect.ts';
 import { explain } from './explain.ts';
+import { indexFacts } from './facts.ts';
 import { calmDown, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
@@ -55,4 +57,28 @@ test.each([
   const { report } = explain(facts);
   expect(report?.title).toBe('Writes stopped: node-1 starved of CPU');
   expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value });
+});
+
+test('failures after slow commits are reported with their own duration', () => {
+  for (const sample of node(1).samples.slice(45, 52)) sample.failedWrites = 5;
+  const indexed = indexFacts(facts, 'UTC');
+  const fromUnixMs = (node(1).samples[44]?.atUnixMs ?? 0) - 60_000;
+  const slow = { fromUnixMs, toUnixMs: fromUnixMs + 60_000, text: 'Commits were slow', isHarm: false } as Effect;
+  const shown = withImpact(indexed, slow, [{ fromUnixMs, toUnixMs: fromUnixMs + 70_000 }]);
+  expect(effectInWords(indexed, shown)).toContain('some requests failed for 7 s from 14:02:44');
+  expect(shown.impact).toEqual({ fromUnixMs, toUnixMs: fromUnixMs + 67_000 });
+});
+
+test('repeated outages keep their total beside longer timeouts', () => {
+  for (const { samples } of facts.nodes)
+    for (const outage of [samples.slice(21, 26), samples.slice(41, 45)])
+      for (const sample of outage)
+        Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: outage[0]?.decidedUpTo });
+  for (const sample of node(1).samples.slice(21, 51))
+    Object.assign(sample, { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
+  expect(explain(facts).report?.figures[0]).toEqual({
+    label: 'Clients affected for',
+    value: '30 s',
+    note: 'Writes stopped for 5 s (and once more, 9 s in total)',
+  });
 });

@@ -38,12 +38,17 @@ export interface Effect extends Evidence {
   readonly isHarm: boolean;
   /** Follows the time, if it happened more than once. */
   readonly again?: string;
-  /** The whole time in which requests failed, if the effect is only the worst part of it. */
+  /** The whole time in which clients were affected, if the effect is only the worst part of it. */
   readonly impact?: Period;
+  /** The longest part of `impact` in which requests failed. */
+  readonly failing?: Period & Pick<Effect, 'again'>;
 }
 
+const timesOf = (facts: IndexedFacts, period: Period & Pick<Effect, 'again'>) =>
+  `${facts.when(period)}${period.again ? ` (${period.again})` : ''}`;
+
 export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
-  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}${effect.impact ? `, and some requests failed ${facts.when(effect.impact)}` : ''}`;
+  `${effect.text} ${timesOf(facts, effect)}${effect.failing ? `, and some requests failed ${timesOf(facts, effect.failing)}` : ''}`;
 
 /** Adds the failures that adjoin the effect while its causes last. A new leader, for example, does not help the clients of a starved node. */
 export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly Period[]): Effect {
@@ -53,9 +58,13 @@ export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly
   const failing = episodesOf([...failures(recorded), ...timeouts(recorded)]);
   const attributable = whenAtLeast(2, [...failing, ...episodesOf(causes)]);
   const whole = episodesOf([effect, ...attributable], PATIENCE_MS).find(({ parts }) => parts.includes(effect));
-  return whole && lengthOf(whole) - lengthOf(effect) > 2 * PATIENCE_MS
-    ? { ...effect, impact: periodOf(whole) }
-    : effect;
+  if (!whole || lengthOf(whole) - lengthOf(effect) <= 2 * PATIENCE_MS) return effect;
+  const failed = episodesOf(
+    whole.parts.filter((part) => part !== effect),
+    PATIENCE_MS,
+  );
+  const longest = failed.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
+  return { ...effect, impact: periodOf(whole), failing: { ...periodOf(longest), again: againOf(longest, failed) } };
 }
 
 /** The worst thing within the period, or within its focus. null: clients noticed nothing. */

@@ -63,7 +63,13 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   };
 }
 
-const impactOf = (effect: Effect) => (effect.impact ? { ...effect.impact, text: effect.text } : effect);
+type Measured = Period & Partial<Pick<Effect, 'again' | 'text' | 'impact'>>;
+
+/** The repeats are those of the effect, so beside the longer impact they need its name and duration. */
+function impactOf(effect: Effect): Measured {
+  const { impact, text, again } = effect;
+  return impact ? { ...effect, ...impact, again: again ? `${text} for ${lasted(effect)} (${again})` : '' } : effect;
+}
 
 /** The main cause in a few words, and in fewer. Empty: none is known. */
 function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
@@ -89,7 +95,7 @@ function titleOf(effect: Effect | null, causes: readonly string[]): string | und
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'again' | 'text'>>): Report['figures'] {
+function figuresOf(facts: IndexedFacts, period: Measured): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
@@ -98,7 +104,7 @@ function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'a
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
   const figures = [
     {
-      label: period.again ? 'Longest outage' : period.text ? 'Clients affected for' : 'Duration',
+      label: period.again && !period.impact ? 'Longest outage' : period.text ? 'Clients affected for' : 'Duration',
       value: `${facts.isCut(period) ? 'over ' : ''}${lasted(period)}`,
       note: facts.goesOn(period) ? 'so far' : (period.again ?? ''),
     },
