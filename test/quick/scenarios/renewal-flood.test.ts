@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
 import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
 import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
@@ -7,13 +7,13 @@ import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 
 test.each([
-  { isOverLimit: false, pace: 'immediate', expected: 101 },
-  { isOverLimit: false, pace: 'delayed', expected: 101 },
-  { isOverLimit: false, pace: 'surplus', expected: 2 },
-  { isOverLimit: true, pace: 'immediate', expected: 17 },
+  { isOverLimit: false, pace: 'immediate', isDelayed: false, expected: 101 },
+  { isOverLimit: false, pace: 'delayed', isDelayed: true, expected: 101 },
+  { isOverLimit: false, pace: 'surplus', isDelayed: true, expected: 2 },
+  { isOverLimit: true, pace: 'immediate', isDelayed: true, expected: 17 },
 ] as const)(
   'a flood of renewals spares other leases and later renewals: %j',
-  async ({ isOverLimit, pace, expected }) => {
+  async ({ isOverLimit, pace, isDelayed, expected }) => {
     let [pending, responses] = [0, 0];
     const speaker = {
       isOpen: true,
@@ -22,15 +22,22 @@ test.each([
       room: { take: () => (pending += 1), give: () => (pending -= 1) },
       say: () => (responses += 1),
     } as unknown as Speaker;
+    const port = new SingleMachinePort();
+    const propose = vi.spyOn(port, 'propose');
     const [, open] = keepAliveMethods(
-      new SingleMachinePort(),
+      port,
       () => isOverLimit,
       () => pace,
     )[0]!;
     const stream = open(speaker);
     for (const round of [1, 2]) {
+      propose.mockClear();
       for (const ID of [...Array<bigint>(100).fill(1n), 2n])
         stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID }));
+      // Runs after all pending promise callbacks, and before any timer.
+      await Promise.resolve();
+      await new Promise((resolve) => process.nextTick(resolve));
+      expect(propose.mock.calls.length === 0).toBe(isDelayed);
       await until('the responses', () => pending === 0);
       expect(responses).toBe(round * expected);
     }

@@ -60,7 +60,7 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   for (const node of [raised, plain]) await until('a snapshot', async () => (await node.sample()).snapshotSlot >= 2048);
   last.start(last.configPath, released);
   await cluster.level(cluster.nodes, WAIT_MS);
-  expect(last.log).toContain('"msg":"received a snapshot"');
+  expect(last.log).toContain('"msg":"got a snapshot"');
 
   expect((await raised.sample()).hasLargeWrites).toBe(false);
   await last.kill();
