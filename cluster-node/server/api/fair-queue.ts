@@ -14,6 +14,23 @@ export class FairQueue<Item> {
     return this.#applications.get(applicationOf(client))?.has(key) ?? false;
   }
 
+  peekOf({ key, client }: KeyedClient): Item | undefined {
+    return this.#applications.get(applicationOf(client))?.get(key)?.[0];
+  }
+
+  /** The remaining items keep their turns. `isRemoved` must not change the queue. */
+  removeIf(isRemoved: (item: Item) => boolean): void {
+    for (const [application, clients] of this.#applications) {
+      for (const [key, items] of clients) {
+        const kept = items.filter((item) => !isRemoved(item));
+        this.size -= items.length - kept.length;
+        if (kept.length > 0) clients.set(key, kept);
+        else clients.delete(key);
+      }
+      if (clients.size === 0) this.#applications.delete(application);
+    }
+  }
+
   push({ key, client }: KeyedClient, item: Item): void {
     const application = applicationOf(client);
     const clients = this.#applications.get(application) ?? new Map<string, Item[]>();

@@ -23,15 +23,36 @@ function node() {
       if (timeoutMs < Infinity) setTimeout(() => reject(new NodeUnavailableError('timeout', true)), timeoutMs);
     });
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
-  const sharing = new FairSharing({ status: () => ({ believedLeader: 1 }), propose } as unknown as NodePort, () => {});
-  const method: UnaryMethod = (_, { timeoutMs }) => write(timeoutMs).catch(explain);
+  const status = { believedLeader: 1 };
+  const sharing = new FairSharing({ status: () => status, propose } as unknown as NodePort, () => {});
+  const method: UnaryMethod = (_, { timeoutMs, caller }) =>
+    status.believedLeader === 0 && !caller.isPatient
+      ? explain(new NodeUnavailableError('noLeader', false))
+      : write(timeoutMs).catch(explain);
   const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), conversations: new Map() });
-  const send = async (name: string, request: Uint8Array, timeoutMs: number) =>
-    methods.get(PUT)?.(request, { timeoutMs, counted: countedOf(name) } as Call);
+  const send = async (name: string, request: Uint8Array, timeoutMs: number, isPatient = true) =>
+    methods.get(PUT)?.(request, { timeoutMs, caller: { isPatient }, counted: countedOf(name) } as Call);
   const put = (name: string, count: number) => {
     for (let sent = 0; sent < count; sent++) void send(name, SMALL, Infinity);
   };
-  return { sharing, running, send, put };
+  const outcomes: string[] = [];
+  const putLarge = (name: string, timeoutMs = 7000, isPatient = true) =>
+    void send(name, LARGE, timeoutMs, isPatient).then(
+      () => outcomes.push(name),
+      (error: Error) => outcomes.push(error.message),
+    );
+  const reportAfter = async (ms: number) => {
+    await vi.advanceTimersByTimeAsync(ms);
+    sharing.report();
+    await vi.advanceTimersByTimeAsync(1);
+  };
+  const drain = async () => {
+    while (running.length > 0) {
+      running.shift()?.();
+      await vi.advanceTimersByTimeAsync(5);
+    }
+  };
+  return { sharing, status, running, outcomes, send, put, putLarge, reportAfter, drain };
 }
 
 function countedOf(certificate: string) {
@@ -75,6 +96,69 @@ test('a lone client fills a fast link with a long round trip', async () => {
 
 test('writes that time out do not make room for more while they are in the backlog', async () => {
   expect((await flood({ timeoutMs: 100 })).longestBacklog).toBeLessThanOrEqual(6);
+});
+
+test('queued writes time out while the window stays full', async () => {
+  const { sharing, outcomes, putLarge, reportAfter } = node();
+  for (const timeoutMs of [7000, 7000, 1000, 7000]) putLarge('shop', timeoutMs);
+  await reportAfter(1000);
+  expect(outcomes).toEqual(['etcdserver: request timed out']);
+  expect(sharing.queuedRequests).toBe(2);
+});
+
+test('without a leader, only writes that wait for one stay behind a full window', async () => {
+  const { sharing, status, running, outcomes, putLarge, reportAfter } = node();
+  putLarge('shop');
+  putLarge('shop', 2000);
+  putLarge('shop', 7000, false);
+  status.believedLeader = 0;
+  await reportAfter(500);
+  putLarge('shop', 7000, false);
+  await vi.advanceTimersByTimeAsync(0);
+  expect([outcomes.length, sharing.queuedRequests]).toEqual([2, 1]);
+  await reportAfter(1500);
+  expect(outcomes).toEqual(Array(3).fill('etcdserver: no leader'));
+  status.believedLeader = 2;
+  putLarge('shop', 7000, false);
+  expect(running).toHaveLength(1);
+});
+
+test('only small writes of light clients bypass a full window', async () => {
+  const { running, outcomes, put, putLarge, drain } = node();
+  const names = Array.from({ length: 30 }, (_, at) => `app-${at}`);
+  for (const name of names) putLarge(name);
+  put('quiet', 1);
+  putLarge('quiet');
+  expect(running).toHaveLength(2);
+  running.pop()?.();
+  await vi.advanceTimersByTimeAsync(5);
+  expect(running).toHaveLength(1);
+  await drain();
+  expect(outcomes.toSorted()).toEqual([...names, 'quiet'].sort());
+});
+
+test("a quiet client's large write gets the next turn beside a flood", async () => {
+  const { outcomes, putLarge, drain } = node();
+  for (let sent = 0; sent < 20; sent++) putLarge('shop');
+  putLarge('quiet');
+  await drain();
+  expect(outcomes.slice(0, 3)).toContain('quiet');
+});
+
+test.for([
+  { stallsMs: [3000], succeeded: 20 },
+  { stallsMs: [1500, 1500], succeeded: 2 },
+])('after syncs of $stallsMs ms, $succeeded of 20 writes are worth starting', async ({ stallsMs, succeeded }) => {
+  const { sharing, running, outcomes, putLarge, drain } = node();
+  sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
+  for (let sent = 0; sent < 20; sent++) putLarge('shop', 5000);
+  for (const ms of stallsMs) {
+    await vi.advanceTimersByTimeAsync(ms);
+    for (const finish of running.splice(0)) finish();
+  }
+  await vi.advanceTimersByTimeAsync(5);
+  await drain();
+  expect(outcomes.filter((outcome) => outcome === 'shop')).toHaveLength(succeeded);
 });
 
 test('only repeated renewals are delayed, and only while clients compete', () => {

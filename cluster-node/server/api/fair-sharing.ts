@@ -159,6 +159,12 @@ export class FairSharing {
     return this.#hasLeader && atMs - this.#otherAtMs < CONTENDED_MS;
   }
 
+  /** A leader may have been elected since the last report. */
+  #isStillLeaderless(): boolean {
+    this.#hasLeader ||= this.#port.status().believedLeader !== 0;
+    return !this.#hasLeader;
+  }
+
   /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that has been written. */
   #releaseAfterFailure(release: () => void): (error: unknown) => void {
     return (failure) => {
@@ -186,6 +192,7 @@ export class FairSharing {
     const lane = this.#lanes[WRITES.test(path) ? 'writes' : 'reads'];
     const holdsSeat = HOLDS_SEAT.test(path);
     const isGrant = path.endsWith('/LeaseGrant');
+    const lacksLeader = () => lane === this.#lanes.writes && this.#isStillLeaderless();
     const run = (request: Uint8Array, call: Call, release: () => void) => {
       let answer: Answer | Promise<Answer> | undefined;
       try {
@@ -208,7 +215,7 @@ export class FairSharing {
       this.#note(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, () => lane.leave(bytes));
-      return queued(lane, { call, bytes }, (rest, release) => run(request, rest, release));
+      return queued(lane, { call, bytes, lacksLeader }, (rest, release) => run(request, rest, release));
     };
   }
 
@@ -246,18 +253,28 @@ export class FairSharing {
   }
 }
 
+/**
+ * Without a leader, a write that does not wait for one leaves the queue, so that its method fails it at once. The others
+ * stay, or the next leader would begin with all of them as its backlog.
+ */
 function queued(
   lane: RequestLane,
-  { call, bytes }: { readonly call: Call; readonly bytes: number },
+  { call, bytes, lacksLeader }: { readonly call: Call; readonly bytes: number; readonly lacksLeader: () => boolean },
   run: (call: Call, release: () => void) => Answer | Promise<Answer>,
 ): Promise<Answer> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
     const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
+    const skipsQueue = () => {
+      if (call.caller.isPatient || !lacksLeader()) return false;
+      start(() => {});
+      return true;
+    };
     const expires = (latencyMs: number) => {
       const neededMs = Math.min(MIN_TIME_LEFT_MS + 2 * latencyMs, call.timeoutMs / 2);
-      if (call.counted.counts && leftMs() >= neededMs) return false;
-      reject(new GrpcError(etcdErrors.timeout.code, etcdErrors.timeout.message));
+      if (call.counted.counts && leftMs() >= neededMs) return skipsQueue();
+      const { code, message } = lacksLeader() ? etcdErrors.noLeader : etcdErrors.timeout;
+      reject(new GrpcError(code, message));
       return true;
     };
     const start = (release: () => void) => {
@@ -267,7 +284,7 @@ function queued(
         reject(error);
       }
     };
-    lane.submit({ who: call.counted.who, bytes, start, expires });
+    if (!skipsQueue()) lane.submit({ who: call.counted.who, bytes, start, expires });
   });
 }
 

@@ -20,6 +20,7 @@ const GROW = 1.2;
 const LIGHT_SEATS = 2;
 
 const seatsOf = (bytes: number) => 1 + Math.floor(bytes / SEAT_BYTES);
+const isSmall = ({ bytes }: LaneRequest) => bytes < SEAT_BYTES;
 
 export interface LaneOptions {
   readonly minSeats: number;
@@ -28,7 +29,7 @@ export interface LaneOptions {
    * of large requests could exceed what the disk writes, and the limit would then grow with the backlog.
    */
   readonly minSeatsPerMs: number;
-  /** Also limits a client that is alone. Light clients bypass it. */
+  /** Also limits a client that is alone. Only small requests of light clients bypass it. */
   readonly window?: WriteWindow;
   /** The limit shrinks if even the fastest request of a round takes longer. */
   readonly targetMs: () => number;
@@ -43,7 +44,7 @@ export interface LaneRequest {
   readonly bytes: number;
   /** Must not throw, and must call `release` once. */
   readonly start: (release: () => void) => void;
-  /** Called when its turn comes, with the time that it would probably take. If it returns true, it is not started. */
+  /** Called while it is queued, with the time that it would probably take. If it returns true, it is dropped. */
   readonly expires?: (latencyMs: number) => boolean;
 }
 
@@ -52,8 +53,8 @@ export class RequestLane {
   maxSeats = MAX_SEATS;
   /** Set by every request. The owner may reset it. */
   isInUse = false;
-  /** How long the latest request from the queue took once it had started. */
-  #latencyMs = 0;
+  /** Of the last two rounds since the queue formed. A single slow round may be a stall that has ended. */
+  #latenciesMs: [number, number] = [0, 0];
   readonly #options: LaneOptions;
   readonly #queue = new FairQueue<LaneRequest>();
   readonly #seatsOfClients = new Map<string, number>();
@@ -98,17 +99,24 @@ export class RequestLane {
   submit(request: LaneRequest): void {
     const nowMs = this.#options.nowMs();
     const hasRoom = this.#queue.size === 0 && this.#seats < this.#limit && this.#hasWindow(nowMs);
-    if (hasRoom || (this.#isLight(request.who) && !this.#queue.has(request.who))) this.#start(request, nowMs, !hasRoom);
-    else this.#queue.push(request.who, request);
+    if (hasRoom || (this.#mayBypass(request, nowMs) && !this.#queue.has(request.who)))
+      return this.#start(request, nowMs, !hasRoom);
+    if (this.#queue.size === 0) this.#latenciesMs = [0, 0];
+    this.#queue.push(request.who, request);
   }
 
-  /** Call it when the competition may have ended, or no request finishes. */
+  /** Call it regularly: requests expire and the competition ends even if no request finishes. */
   resume(): void {
+    this.#queue.removeIf((request) => request.expires?.(0) ?? false);
     if (this.#queue.size > 0) this.#askForTurn();
   }
 
   #hasWindow(nowMs: number): boolean {
     return this.#options.window?.hasRoom(nowMs) ?? true;
+  }
+
+  #mayBypass(request: LaneRequest, nowMs: number): boolean {
+    return this.#isLight(request.who) && (isSmall(request) || this.#hasWindow(nowMs));
   }
 
   /** A thousand light clients of one application are not light together. */
@@ -122,7 +130,7 @@ export class RequestLane {
   #start(request: LaneRequest, startedAtMs: number, isBypass: boolean): void {
     const seats = seatsOf(request.bytes);
     if (isBypass) this.#bypassSeats += seats;
-    else this.#options.window?.take(request.bytes);
+    if (!isBypass || !isSmall(request)) this.#options.window?.take(request.bytes);
     this.#charge(request.who, seats);
     // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
     request.start(() => {
@@ -151,11 +159,8 @@ export class RequestLane {
     for (const { request, startedAtMs, isBypass } of finished) {
       const seats = seatsOf(request.bytes);
       if (isBypass) this.#bypassSeats -= seats;
-      else {
-        this.#options.window?.give(request.bytes);
-        this.#seatsPerRequest += (seats - this.#seatsPerRequest) / 8;
-        this.#latencyMs = nowMs - startedAtMs;
-      }
+      else this.#seatsPerRequest += (seats - this.#seatsPerRequest) / 8;
+      if (!isBypass || !isSmall(request)) this.#options.window?.give(request.bytes);
       this.#charge(request.who, -seats);
       latestStartMs = Math.max(latestStartMs, startedAtMs);
     }
@@ -165,8 +170,10 @@ export class RequestLane {
     this.#startInTurn(nowMs);
     // Otherwise each request of a short burst would wait for a long request of another client to end.
     for (const { request } of finished) {
-      const next = this.#queue.size > 0 && this.#isLight(request.who) && this.#queue.shiftOf(request.who);
-      if (next && !next.expires?.(0)) this.#start(next, nowMs, true);
+      const next = this.#queue.size > 0 && this.#queue.peekOf(request.who);
+      if (!next || !this.#mayBypass(next, nowMs)) continue;
+      this.#queue.shiftOf(request.who);
+      if (!next.expires?.(0)) this.#start(next, nowMs, true);
     }
   }
 
@@ -177,13 +184,14 @@ export class RequestLane {
       if (!this.#hasWindow(nowMs)) return;
       const request = this.#queue.shift();
       if (request === undefined) return;
-      if (!request.expires?.(this.#latencyMs)) this.#start(request, nowMs, false);
+      if (!request.expires?.(Math.min(...this.#latenciesMs))) this.#start(request, nowMs, false);
     }
   }
 
   #endRound(nowMs: number): void {
     const { minSeats, minSeatsPerMs, targetMs } = this.#options;
     const { fastestMs } = this.#round;
+    this.#latenciesMs = [this.#latenciesMs[1], fastestMs];
     const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
     const floor = (minSeatsPerMs * fastestMs) / this.#seatsPerRequest;
     this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, floor, this.#limit * factor));
