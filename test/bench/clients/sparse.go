@@ -16,6 +16,7 @@ const (
 
 func init() {
 	works["sparse"] = sparse
+	works["stale-reads"] = staleReads
 }
 
 func percentile(values []float64, percent int) float64 {
@@ -65,4 +66,24 @@ func sparse(count int) {
 		figures["watchers median ms"] = percentile(watchMs, 50)
 		figures["watchers p90 ms"] = percentile(watchMs, 90)
 	}, func(time.Duration) float64 { return percentile(putMs, 50) })
+}
+
+// Counts the serializable reads that miss a put which another node has just acknowledged.
+func staleReads(count int) {
+	var clients []*clientv3.Client
+	for _, endpoint := range endpoints {
+		clients = append(clients, connect([]string{endpoint}))
+	}
+	value, stale := randomValue(smallBytes), 0.0
+	measure(count, func() {
+		for at := 0; at < count; at++ {
+			written, err := clients[at%len(clients)].Put(ctx, sparseKey, value)
+			check(err)
+			read, err := clients[(at+1)%len(clients)].Get(ctx, sparseKey, clientv3.WithSerializable())
+			check(err)
+			if len(read.Kvs) == 0 || read.Kvs[0].ModRevision < written.Header.Revision {
+				stale++
+			}
+		}
+	}, func(time.Duration) float64 { return stale })
 }

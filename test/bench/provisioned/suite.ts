@@ -3,8 +3,9 @@
  * with default settings and stays attached. Every round starts new clusters and runs the rows in order, without a warm-up.
  *
  *   --etcd PATH      the etcd to compare with
- *   --only ROWS      create, first-list, fan-out, puts-256, puts-64, puts-16, single, sparse, sparse-watch or create-more,
- *                    separated by commas. Each row warms the nodes for the next, so leaving one out changes later figures
+ *   --only ROWS      create, first-list, fan-out, puts-256, puts-64, puts-16, single, sparse, sparse-watch, stale-reads or
+ *                    create-more, separated by commas. Each row warms the nodes for the next, so leaving one out
+ *                    changes later figures
  *   --rounds N       how often each row is measured (3); the table has the medians
  *   --beside COMMIT  also the nodes of this commit, in the same rounds
  *   --json           for machines
@@ -37,6 +38,7 @@ const ROWS = [
   { name: 'single', work: 'small puts of a single caller', count: 600, unit: RATE, wanted: 1.3 },
   { ...sparse, name: 'sparse', work: 'ten puts a second, at each node in turn: median latency' },
   { ...sparse, name: 'sparse-watch', work: 'until watchers on all nodes have the event', figure: 'watchers median ms' },
+  { name: 'stale-reads', work: 'serializable reads that miss the last put', count: 300, unit: 'of 300', wanted: 1 },
   { name: 'create-more', work: 'create further objects, on the warm nodes', count: OBJECTS, unit: RATE, wanted: 1.3 },
 ].map((row) => ({
   ...row,
