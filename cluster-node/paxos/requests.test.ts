@@ -79,12 +79,12 @@ describe('a write', () => {
     expect(node.run(100, [3], LEADING).sent('forward')).toMatchObject([{ to: 3 }]);
   });
 
-  it('is recognized by its bytes, not by its checksum alone', () => {
+  it.for(['', 'x', 'prefix'])('is recognized by its bytes, not by its checksum alone (after %j)', (start) => {
     const node = follower();
-    const [first, second] = [entry(1, LOW, 'buckeroo'), entry(2, LOW, 'plumless')];
+    const [first, second] = [entry(1, LOW, `${start}buckeroo`), entry(2, LOW, `${start}plumless`)];
     expect(first.digest).toBe(second.digest);
-    node.propose(1, 'plumless');
-    node.propose(2, 'buckeroo');
+    node.propose(1, `${start}plumless`);
+    node.propose(2, `${start}buckeroo`);
     node.catchUp(2, [first]);
     expect(node.accept(HIGH, []).sent('forward')).toMatchObject([{ request: requestId(1) }]);
     node.catchUp(2, [second]);

@@ -237,7 +237,12 @@ export class ClientRequests {
 function haveSameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;
-  // `every` takes ten times as long.
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+  // Four bytes at a time, because a follower compares every value that it has forwarded.
+  const { length } = a;
+  const left = new DataView(a.buffer, a.byteOffset, length);
+  const right = new DataView(b.buffer, b.byteOffset, length);
+  let at = 0;
+  for (; at + 4 <= length; at += 4) if (left.getInt32(at, true) !== right.getInt32(at, true)) return false;
+  for (; at < length; at++) if (a[at] !== b[at]) return false;
   return true;
 }
