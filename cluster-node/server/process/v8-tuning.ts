@@ -14,8 +14,6 @@ const COMPILE_THRESHOLDS = [
   '--invocation-count-for-turbofan=1800',
   '--minimum-invocations-after-ic-update=100',
 ];
-/** By default the compilers use four threads, which take the CPU from the event loop on a small host. */
-const COMPILER_THREADS = ['--concurrent-turbofan-max-threads=1', '--concurrent-maglev-max-threads=1'];
 /**
  * Runs a full collection when heap and buffers together have grown to four times the heap. By default V8 often allows
  * much less growth. A node's heap is small compared with what passes through its buffers, so under load V8 would
@@ -44,7 +42,7 @@ export function tuneHeap(): void {
 
 /** Call this when the node has started. */
 export function tuneCompilers(): void {
-  setFlags([...COMPILE_THRESHOLDS, ...COMPILER_THREADS]);
+  setFlags(COMPILE_THRESHOLDS);
 }
 
 function setFlags(flags: readonly string[]): void {
