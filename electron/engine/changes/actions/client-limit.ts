@@ -77,7 +77,7 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
       ],
       warnings: [
         ...(limited.includes(client) ? [] : [`No node reports a limit on "${client}".`]),
-        ...(others.length === 0 ? [] : [`Other limits stay in effect: ${listed(others.map((one) => `"${one}"`))}.`]),
+        ...(others.length === 0 ? [] : [stayInEffect(others)]),
       ],
       runs: onEachNode(status, `remove the limit on ${client}`),
       undo: 'Set the limit again.',
@@ -85,10 +85,19 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
     };
   },
   waitsForNobody: true,
-  run: (port, { signal }, action) =>
-    send(port, { ...action, rate: 0, ttlMs: 0, signal }, `There is no limit on "${action.client}" now.`),
+  run: (port, { signal }, action) => {
+    const { client, clusterId } = action;
+    const others = limitsOf(port.nodes.status(clusterId)).filter((limit) => limit.client !== client);
+    const done =
+      others.length === 0
+        ? `There is no limit on "${client}" now.`
+        : `No limit named "${client}" remains. ${stayInEffect(others.map((limit) => limit.client))}`;
+    return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done);
+  },
 };
 
+const stayInEffect = (clients: readonly string[]) =>
+  `Other limits stay in effect: ${listed(clients.map((one) => `"${one}"`))}.`;
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
 const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
