@@ -7,6 +7,7 @@ import { type NodePort, NodeUnavailableError } from './port.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
 const LARGE = new Uint8Array(1_000_000);
+const REJECTED = new Uint8Array(LARGE.length);
 const SMALL = new Uint8Array(10);
 /** The first requests beyond the limit pass as those of a light client. */
 const BYPASS = 2;
@@ -25,8 +26,8 @@ function node() {
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
   const sharing = new FairSharing({ status: () => status, propose } as unknown as NodePort, () => {});
-  const method: UnaryMethod = (_, { timeoutMs, caller }) =>
-    status.believedLeader === 0 && !caller.isPatient
+  const method: UnaryMethod = (request, { timeoutMs, caller }) =>
+    request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
       ? explain(new NodeUnavailableError('noLeader', false))
       : write(timeoutMs).catch(explain);
   const { methods } = sharing.wrap({ methods: new Map([[PUT, method]]), streams: new Map(), conversations: new Map() });
@@ -57,7 +58,7 @@ function node() {
 
 function countedOf(certificate: string) {
   const who = { key: certificate, client: { address: '10.0.0.1', certificate, user: null } };
-  return { counts: true, who, startedAtMs: performance.now() } as Call['counted'];
+  return { counts: true, isWrite: true, who, startedAtMs: performance.now() } as Call['counted'];
 }
 
 /** 64 callers send large writes to a disk that completes `perSync` writes in each of 100 syncs. */
@@ -96,6 +97,14 @@ test('a lone client fills a fast link with a long round trip', async () => {
 
 test('writes that time out do not make room for more while they are in the backlog', async () => {
   expect((await flood({ timeoutMs: 100 })).longestBacklog).toBeLessThanOrEqual(6);
+});
+
+test('rejected writes do not widen the window', async () => {
+  const { running, send, putLarge } = node();
+  for (let sent = 0; sent < 100; sent++) await expect(send('shop', REJECTED, 7000)).rejects.toThrow('no leader');
+  await vi.advanceTimersByTimeAsync(100);
+  for (let sent = 0; sent < 20; sent++) putLarge('shop');
+  expect(running).toHaveLength(1);
 });
 
 test('queued writes time out while the window stays full', async () => {

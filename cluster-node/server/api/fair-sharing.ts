@@ -18,7 +18,7 @@ import { LeaseRenewals } from './lease-renewals.ts';
 import { LeaseShares } from './lease-shares.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
 import { type Pace, RenewalPace } from './renewal-pace.ts';
-import { MAX_SEATS, RequestLane } from './request-lane.ts';
+import { MAX_SEATS, type Release, RequestLane } from './request-lane.ts';
 import { WriteWindow } from './write-window.ts';
 
 /** Clients compete for this long after two of them have sent requests to any nodes. */
@@ -166,11 +166,14 @@ export class FairSharing {
   }
 
   /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that has been written. */
-  #releaseAfterFailure(release: () => void): (error: unknown) => void {
+  #releaseAfterFailure(release: Release): (error: unknown) => void {
     return (failure) => {
       const cause = failure instanceof GrpcError ? failure.cause : null;
       if (this.#hasLeader && cause instanceof NodeUnavailableError && cause.mayHaveHappened)
-        this.#barriers.renew(NO_LEASE).then(release, release);
+        this.#barriers.renew(NO_LEASE).then(
+          () => release(true),
+          () => release(),
+        );
       else release();
     };
   }
@@ -193,14 +196,17 @@ export class FairSharing {
     const holdsSeat = HOLDS_SEAT.test(path);
     const isGrant = path.endsWith('/LeaseGrant');
     const lacksLeader = () => lane === this.#lanes.writes && this.#isStillLeaderless();
-    const run = (request: Uint8Array, call: Call, release: () => void) => {
+    const run = (request: Uint8Array, call: Call, release: Release) => {
       let answer: Answer | Promise<Answer> | undefined;
       try {
         if (isGrant) this.checkLeaseShare(call.counted);
         return (answer = method(request, call));
       } finally {
         if (holdsSeat && answer instanceof Promise)
-          answer.then(release, request.length < SMALL_WRITE_BYTES ? release : this.#releaseAfterFailure(release));
+          answer.then(
+            () => release(call.counted.isWrite),
+            request.length < SMALL_WRITE_BYTES ? () => release() : this.#releaseAfterFailure(release),
+          );
         else release();
       }
     };
@@ -214,7 +220,7 @@ export class FairSharing {
       }
       this.#note(who.key, startedAtMs);
       const bytes = request.length;
-      if (lane.enter(bytes, startedAtMs)) return run(request, call, () => lane.leave(bytes));
+      if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
       return queued(lane, { call, bytes, lacksLeader }, (rest, release) => run(request, rest, release));
     };
   }
@@ -260,7 +266,7 @@ export class FairSharing {
 function queued(
   lane: RequestLane,
   { call, bytes, lacksLeader }: { readonly call: Call; readonly bytes: number; readonly lacksLeader: () => boolean },
-  run: (call: Call, release: () => void) => Answer | Promise<Answer>,
+  run: (call: Call, release: Release) => Answer | Promise<Answer>,
 ): Promise<Answer> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
@@ -277,7 +283,7 @@ function queued(
       reject(new GrpcError(code, message));
       return true;
     };
-    const start = (release: () => void) => {
+    const start = (release: Release) => {
       try {
         resolve(run({ ...call, timeoutMs: leftMs() }, release));
       } catch (error) {

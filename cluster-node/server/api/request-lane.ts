@@ -39,11 +39,14 @@ export interface LaneOptions {
   readonly afterTurn: (run: () => void) => void;
 }
 
+/** Frees a request's seats. `isWritten`: its bytes went through the log. */
+export type Release = (isWritten?: boolean) => void;
+
 export interface LaneRequest {
   readonly who: KeyedClient;
   readonly bytes: number;
   /** Must not throw, and must call `release` once. */
-  readonly start: (release: () => void) => void;
+  readonly start: (release: Release) => void;
   /** Called while it is queued, with the time that it would probably take. If it returns true, it is dropped. */
   readonly expires?: (latencyMs: number) => boolean;
 }
@@ -66,7 +69,12 @@ export class RequestLane {
   #bypassSeats = 0;
   /** While clients compete. */
   #limit: number;
-  #finished: { readonly request: LaneRequest; readonly startedAtMs: number; readonly isBypass: boolean }[] = [];
+  #finished: {
+    readonly request: LaneRequest;
+    readonly startedAtMs: number;
+    readonly isBypass: boolean;
+    readonly isWritten: boolean;
+  }[] = [];
   #isTurnDue = false;
   /** A round ends when a request that started in it has finished. */
   #round = { beganAtMs: 0, fastestMs: Infinity };
@@ -90,9 +98,9 @@ export class RequestLane {
     return true;
   }
 
-  leave(bytes: number): void {
+  leave(bytes: number, isWritten = false): void {
     this.#seats -= seatsOf(bytes);
-    this.#options.window?.give(bytes);
+    this.#options.window?.give(bytes, isWritten);
     if (this.#queue.size > 0) this.#askForTurn();
   }
 
@@ -133,8 +141,8 @@ export class RequestLane {
     if (!isBypass || !isSmall(request)) this.#options.window?.take(request.bytes);
     this.#charge(request.who, seats);
     // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
-    request.start(() => {
-      this.#finished.push({ request, startedAtMs, isBypass });
+    request.start((isWritten = false) => {
+      this.#finished.push({ request, startedAtMs, isBypass, isWritten });
       this.#askForTurn();
     });
   }
@@ -156,11 +164,11 @@ export class RequestLane {
     const nowMs = this.#options.nowMs();
     let latestStartMs = -Infinity;
     const finished = this.#finished;
-    for (const { request, startedAtMs, isBypass } of finished) {
+    for (const { request, startedAtMs, isBypass, isWritten } of finished) {
       const seats = seatsOf(request.bytes);
       if (isBypass) this.#bypassSeats -= seats;
       else this.#seatsPerRequest += (seats - this.#seatsPerRequest) / 8;
-      if (!isBypass || !isSmall(request)) this.#options.window?.give(request.bytes);
+      if (!isBypass || !isSmall(request)) this.#options.window?.give(request.bytes, isWritten);
       this.#charge(request.who, -seats);
       latestStartMs = Math.max(latestStartMs, startedAtMs);
     }

@@ -38,8 +38,9 @@ export class WriteWindow {
     this.#bytes += bytes;
   }
 
-  give(bytes: number): void {
+  /** Bytes that were not written, such as those of a rejected request, say nothing about the cluster's speed. */
+  give(bytes: number, isWritten: boolean): void {
     this.#bytes -= bytes;
-    this.#completedBytes += bytes;
+    if (isWritten) this.#completedBytes += bytes;
   }
 }
