@@ -280,7 +280,7 @@ export class PaxosCore {
     this.#learner.onRound();
     this.#lag.onRound();
     this.#learner.record();
-    this.#requests.onRound();
+    this.#requests.onRound(this.#health.quorumSyncMs());
     this.#reads.onRound();
   }
 

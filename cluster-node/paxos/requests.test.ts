@@ -91,6 +91,21 @@ describe('a write', () => {
     expect(node.status.pendingRequests).toBe(0);
   });
 
+  it.for([
+    { syncMs: 1, inFlight: 1 },
+    { syncMs: 300, inFlight: 2 },
+  ])(
+    'that takes 600 ms widens the send window only if disks explain that (sync: $syncMs ms)',
+    ({ syncMs, inFlight }) => {
+      const node = follower({ maxBatchBytes: 16_384 });
+      const health = { syncMs, loopLagMs: 0, isDiskFull: false };
+      const large = (sequence: number) => `${sequence}`.repeat(2000);
+      for (const sequence of range(1, 5)) node.propose(sequence, large(sequence));
+      node.run(600, [2], { ...LEADING, health });
+      expect(node.catchUp(2, [entry(1, LOW, large(1))]).sent('forward')).toHaveLength(inFlight);
+    },
+  );
+
   it('waits in order for room in the send window, and is not sent once it is abandoned', () => {
     const node = follower({ maxBatchBytes: 64 });
     const large = (sequence: number) => `${sequence}`.repeat(2000);

@@ -18,6 +18,8 @@ import { isFull } from './undecided-limits.ts';
 const MAX_HOPS = 2;
 /** A value this many times smaller than the average pending one adds little to a full send window. */
 const SMALL_RATIO = 64;
+/** Under load, a value waits for the batches that are being written, and then for its own. */
+const SYNCS_PER_WRITE = 4;
 
 /** The current route of a value to a leader. */
 export interface ProposalRoute {
@@ -57,6 +59,8 @@ export class ClientRequests {
   /** Finds the request that a decided value answers; values are unique, digests nearly so. */
   #byDigest = new NumberMap<Pending[]>();
   #forwards: SendWindow;
+  /** The part of a forwarded value's latency that slow disks cause. It is no reason to shrink the send window. */
+  #diskDelayMs = 0;
   /** Requests that wait for room in the send window, in arrival order. */
   #waiting: Pending[] = [];
   #parts: Parts;
@@ -139,7 +143,8 @@ export class ClientRequests {
   }
 
   /** Once a heartbeat interval. */
-  onRound(): void {
+  onRound(quorumSyncMs: number): void {
+    this.#diskDelayMs = quorumSyncMs > this.#parts.options.heartbeatMs ? SYNCS_PER_WRITE * quorumSyncMs : 0;
     const { out, options, route } = this.#parts;
     const giveBackBeforeMs = out.nowMs - patienceMs(options);
     // A request that only waits for room in the send window will get it eventually, so it is not stuck.
@@ -222,7 +227,7 @@ export class ClientRequests {
 
   #remove(pending: Pending): void {
     if (!this.#bySequence.delete(pending.request.sequence)) return;
-    if (pending.parcel !== null) this.#forwards.onAnswered(pending.parcel, this.#parts.out.nowMs);
+    if (pending.parcel !== null) this.#forwards.onAnswered(pending.parcel, this.#parts.out.nowMs, this.#diskDelayMs);
     this.#bytes -= pending.value.length;
     const sameDigest = this.#byDigest.get(pending.digest) ?? [];
     if (sameDigest.length <= 1) this.#byDigest.delete(pending.digest);

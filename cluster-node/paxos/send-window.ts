@@ -48,11 +48,12 @@ export class SendWindow {
     return { bytes, atMs: nowMs, isTelling: this.#underWayBytes * 2 >= this.#bytes };
   }
 
-  onAnswered({ bytes, atMs, isTelling }: Parcel, nowMs: number): void {
+  /** `excusedMs`: a further delay that a smaller window would not avoid. */
+  onAnswered({ bytes, atMs, isTelling }: Parcel, nowMs: number, excusedMs = 0): void {
     this.#underWayBytes -= bytes;
     // Resize only once for all parcels that were in flight together.
     if (!isTelling || atMs < this.#resizedAtMs) return;
-    this.#resize(nowMs - atMs <= IN_TIME_HEARTBEATS * this.#limits.heartbeatMs ? 2 : 1 / 2, nowMs);
+    this.#resize(nowMs - atMs - excusedMs <= IN_TIME_HEARTBEATS * this.#limits.heartbeatMs ? 2 : 1 / 2, nowMs);
   }
 
   /** Treats everything in flight as lost. */

@@ -62,19 +62,23 @@ function countedOf(certificate: string) {
 }
 
 /** 64 callers send large writes to a disk that completes `perSync` writes in each of 100 syncs. */
-async function flood({ syncMs = 400, perSync = 1, timeoutMs = 7000, isContended = false }) {
+async function flood({ syncMs = 400, perSync = 1, timeoutMs = 7000, isContended = false, request = LARGE }) {
   const { sharing, running, send } = node();
   const seen = { succeeded: 0, longestBacklog: 0 };
   const call = (): void =>
-    void send('shop', LARGE, timeoutMs)
+    void send('shop', request, timeoutMs)
       .then(
         () => seen.succeeded++,
         () => {},
       )
       .then(call);
+  const compete = () => {
+    if (isContended) sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
+  };
+  compete();
   for (let caller = 0; caller < 64; caller++) call();
   for (let sync = 0; sync < 100; sync++) {
-    if (isContended) sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
+    compete();
     await vi.advanceTimersByTimeAsync(syncMs);
     seen.longestBacklog = Math.max(seen.longestBacklog, running.length);
     for (const finish of running.splice(0, perSync)) finish();
@@ -90,6 +94,23 @@ test.for([false, true])(
     expect(succeeded).toBeGreaterThan(95);
   },
 );
+
+test('the limit on writes of 4 kB does not grow with their backlog', async () => {
+  const { longestBacklog } = await flood({ request: new Uint8Array(4096), perSync: 16, isContended: true });
+  expect(longestBacklog).toBe(32);
+});
+
+test('writes that are rejected at once do not raise the limit', async () => {
+  const { running, send, put } = node();
+  put('quiet', 1);
+  put('shop', 200);
+  await vi.advanceTimersByTimeAsync(100);
+  for (let sent = 0; sent < 20; sent++) {
+    await expect(send('broken', REJECTED, 7000)).rejects.toThrow('no leader');
+    await vi.advanceTimersByTimeAsync(1);
+  }
+  expect(running).toHaveLength(32);
+});
 
 test('a lone client fills a fast link with a long round trip', async () => {
   expect((await flood({ syncMs: 100, perSync: 4 })).succeeded).toBeGreaterThan(380);

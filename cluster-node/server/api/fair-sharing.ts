@@ -131,11 +131,11 @@ export class FairSharing {
   async takeSeats(counted: CountedCall, bytes: number): Promise<() => void> {
     if (isExempt(counted)) return () => {};
     const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
-    let release: (() => void) | null = lane.enter(bytes, nowMs())
+    let release: Release | null = lane.enter(bytes, nowMs())
       ? () => lane.leave(bytes)
-      : await new Promise<() => void>((start) => lane.submit({ who: counted.who, bytes, start }));
+      : await new Promise<Release>((start) => lane.submit({ who: counted.who, bytes, start }));
     return () => {
-      release?.();
+      release?.(true);
       release = null;
     };
   }

@@ -14,6 +14,8 @@ import type { WriteWindow } from './write-window.ts';
 /** Three quarters of what the core accepts. The rest is left to lease renewals and consoles. */
 export const MAX_SEATS = 3072;
 const SEAT_BYTES = 16 * 1024;
+/** `minSeatsPerMs` applies to requests of up to this size. */
+const MIN_RATE_BYTES = 512;
 const SHRINK = 0.75;
 const GROW = 1.2;
 /** A client with fewer seats is not queued. */
@@ -64,7 +66,7 @@ export class RequestLane {
   readonly #seatsOfApplications = new Map<string, number>();
   #seats = 0;
   /** A moving average over the requests that took their turn. */
-  #seatsPerRequest = 1;
+  #bytesPerRequest = 0;
   /** The part of `#seats` that light clients took without waiting for their turn. */
   #bypassSeats = 0;
   /** While clients compete. */
@@ -167,10 +169,12 @@ export class RequestLane {
     for (const { request, startedAtMs, isBypass, isWritten } of finished) {
       const seats = seatsOf(request.bytes);
       if (isBypass) this.#bypassSeats -= seats;
-      else this.#seatsPerRequest += (seats - this.#seatsPerRequest) / 8;
+      else this.#bytesPerRequest += (request.bytes - this.#bytesPerRequest) / 8;
       if (!isBypass || !isSmall(request)) this.#options.window?.give(request.bytes, isWritten);
       this.#charge(request.who, -seats);
-      latestStartMs = Math.max(latestStartMs, startedAtMs);
+      // A write that is rejected at once does not show that the log keeps up.
+      if (isWritten || this.#options.window === undefined || nowMs - startedAtMs > this.#options.targetMs())
+        latestStartMs = Math.max(latestStartMs, startedAtMs);
     }
     this.#finished = [];
     this.#round.fastestMs = Math.min(this.#round.fastestMs, nowMs - latestStartMs);
@@ -201,7 +205,7 @@ export class RequestLane {
     const { fastestMs } = this.#round;
     this.#latenciesMs = [this.#latenciesMs[1], fastestMs];
     const factor = fastestMs > targetMs() ? SHRINK : this.#queue.size > 0 ? GROW : 1;
-    const floor = (minSeatsPerMs * fastestMs) / this.#seatsPerRequest;
+    const floor = (minSeatsPerMs * fastestMs) / Math.max(1, this.#bytesPerRequest / MIN_RATE_BYTES);
     this.#limit = Math.min(MAX_SEATS, Math.max(minSeats, floor, this.#limit * factor));
     this.#round = { beganAtMs: nowMs, fastestMs: Infinity };
   }
