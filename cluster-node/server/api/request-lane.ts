@@ -58,7 +58,7 @@ export class RequestLane {
   maxSeats = MAX_SEATS;
   /** Set by every request. The owner may reset it. */
   isInUse = false;
-  /** Of the last two rounds since the queue formed. A single slow round may be a stall that has ended. */
+  /** The latencies of the last two rounds since the queue formed. A single slow round may be a stall that has ended. */
   #latenciesMs: [number, number] = [0, 0];
   readonly #options: LaneOptions;
   readonly #queue = new FairQueue<LaneRequest>();
