@@ -7,6 +7,7 @@ import {
   handshakeRefusals,
   outcomeNames,
   refusalNames,
+  totalOf,
   type Usage,
 } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
@@ -71,7 +72,7 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
       headers: ['address', 'certificate', 'user', ...usage],
       rows: report.clients.map((one) => [
         one.address || '(all others)',
-        one.certificate ?? '–',
+        one.certificate ?? (hasOnlyFailedToConnect(one) ? '(failed to connect)' : '–'),
         one.user ?? '–',
         ...cellsOf(one),
       ]),
@@ -127,6 +128,10 @@ export function sizesTable(sizes: PrefixSizes): ClientTable {
 function prefixName(prefix: string | null): string {
   return prefix === null ? '(all others)' : prefix || '(no prefix)';
 }
+
+/** Nodes count failed connections by address alone, so these get a row of their own beside the named clients. */
+const hasOnlyFailedToConnect = (row: ClientUsage) =>
+  totalOf(row.refusedHandshakes) > 0 && totalOf(row.calls) + row.receivedBytes + row.sentBytes === 0;
 
 type UsageRow = Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;
 

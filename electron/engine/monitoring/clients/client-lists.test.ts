@@ -71,6 +71,16 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
   ]);
 });
 
+test.each([
+  ['only failed connections', {}, { aborted: 13 }, '(failed to connect)'],
+  ['requests without TLS beside failed connections', { ok: 1 }, { overLimit: 1 }, '–'],
+])('the certificate column of an address with %s', async (_, calls, refusedHandshakes, shown) => {
+  const usage = { calls, refusedHandshakes, receivedBytes: 0, sentBytes: 0, lastFailure: null };
+  const lists = listsOf(() => ({ ...trafficAt(NOW), clients: [{ ...client, certificate: null, ...usage }] }));
+  const { rows } = trafficTables(await clientTraffic(lists, { clusterId }), String).clients;
+  expect(rows.map((row) => row.slice(0, 2))).toEqual([['10.0.0.7', shown]]);
+});
+
 test('a period takes its own lists only, dates requests, and says what the records lack', async () => {
   const lists = listsOf(
     () => null,
