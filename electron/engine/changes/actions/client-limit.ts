@@ -55,7 +55,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
 
 export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
   recordedAs: 'clientLimit',
-  title: (_, { client }) => `Remove the limit on ${client}`,
+  title: (status, { client }) => `Remove the limit on ${client}${hasLimit(status, client) ? '' : ' (none found)'}`,
   words: () => ({ run: 'Remove the limit' }),
   alias: 'unblock throttle rate client',
   offers: (status) =>
@@ -87,12 +87,14 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
   waitsForNobody: true,
   run: (port, { signal }, action) => {
     const { client, clusterId } = action;
-    const others = limitsOf(port.nodes.status(clusterId)).filter((limit) => limit.client !== client);
-    const done =
-      others.length === 0
-        ? `There is no limit on "${client}" now.`
-        : `No limit named "${client}" remains. ${stayInEffect(others.map((limit) => limit.client))}`;
-    return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done);
+    const status = port.nodes.status(clusterId);
+    const others = limitsOf(status).flatMap((limit) => (limit.client === client ? [] : limit.client));
+    const done = [
+      hasLimit(status, client) ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
+      ...(others.length === 0 ? [] : [stayInEffect(others)]),
+    ];
+    // Sent even if no limit was found, because a node that is down may have one and would spread it on its return.
+    return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done.join(' '));
   },
 };
 
@@ -101,6 +103,7 @@ const stayInEffect = (clients: readonly string[]) =>
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
 const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
+const hasLimit = (status: ClusterStatus, client: string) => limitsOf(status).some((limit) => limit.client === client);
 const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
 
 function onEachNode(status: ClusterStatus, what: string) {
