@@ -76,9 +76,7 @@ test('repeated outages keep their total beside longer timeouts', () => {
         Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: outage[0]?.decidedUpTo });
   for (const sample of node(1).samples.slice(21, 51))
     Object.assign(sample, { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
-  expect(explain(facts).report?.figures[0]).toEqual({
-    label: 'Clients affected for',
-    value: '30 s',
-    note: 'Writes stopped for 5 s (and once more, 9 s in total)',
-  });
+  const figures = explain(facts).report?.figures;
+  expect(figures?.[0]).toEqual({ label: 'Clients affected for', value: '30 s', note: '' });
+  expect(figures).toContainEqual({ label: 'Longest outage', value: '5 s', note: 'and once more, 9 s in total' });
 });

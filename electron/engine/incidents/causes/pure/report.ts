@@ -57,19 +57,13 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     title: largest && !effect ? `${deletedKeys(largest)} were deleted` : (titleOf(effect, causes) ?? otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
-    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period).slice(hasOwnDuration ? 0 : 1),
+    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, effect).slice(hasOwnDuration ? 0 : 1),
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
   };
 }
 
-type Measured = Period & Partial<Pick<Effect, 'again' | 'text' | 'impact'>>;
-
-/** The repeats are those of the effect, so beside the longer impact they need its name and duration. */
-function impactOf(effect: Effect): Measured {
-  const { impact, text, again } = effect;
-  return impact ? { ...effect, ...impact, again: again ? `${text} for ${lasted(effect)} (${again})` : '' } : effect;
-}
+const impactOf = (effect: Effect): Period => effect.impact ?? effect;
 
 /** The main cause in a few words, and in fewer. Empty: none is known. */
 function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
@@ -95,19 +89,21 @@ function titleOf(effect: Effect | null, causes: readonly string[]): string | und
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Measured): Report['figures'] {
+function figuresOf(facts: IndexedFacts, period: Period, effect: Effect | null): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
+  const lasting = (label: string, one: Period, note = '') => ({
+    label,
+    value: `${facts.isCut(one) ? 'over ' : ''}${lasted(one)}`,
+    note: facts.goesOn(one) ? 'so far' : note,
+  });
+  const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
   const figures = [
-    {
-      label: period.again && !period.impact ? 'Longest outage' : period.text ? 'Clients affected for' : 'Duration',
-      value: `${facts.isCut(period) ? 'over ' : ''}${lasted(period)}`,
-      note: facts.goesOn(period) ? 'so far' : (period.again ?? ''),
-    },
+    outage && !effect?.impact ? outage : lasting(effect ? 'Clients affected for' : 'Duration', period),
     ...failuresOf(samples, samplesWithin(facts, period)),
     {
       label: 'Writes per second',
@@ -117,6 +113,7 @@ function figuresOf(facts: IndexedFacts, period: Measured): Report['figures'] {
     ...(slowestMs === null
       ? []
       : [{ label: 'Worst commit latency, p99', value: duration(slowestMs), note: `usually ${duration(usualMs)}` }]),
+    ...(outage && effect?.impact ? [outage] : []),
     ...affectedClients(facts, wide),
   ];
   const approximate = (figure: Report['figures'][number]) => ({
