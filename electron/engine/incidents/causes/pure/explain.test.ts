@@ -138,6 +138,16 @@ test('a short silence that a starved node hears does not blame the other end', (
   expect(named().join()).toContain('linkCut');
 });
 
+test('a long silence at a starved node that keeps stalling is not reported as a cut, nor is a cut ruled out', () => {
+  suffer([2], { lateMs: 980, cpuWaitMs: 900, longestPauseMs: 600 });
+  for (const sender of [1, 3]) hear(sender, nothing, [2]);
+  expect(named()).toEqual(['cpuStarved 2']);
+  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('linkCut');
+  // The starved node does not explain a silence between the other two.
+  hear(1, nothing, [3]);
+  expect(named().join()).toContain('linkCut');
+});
+
 test('a pause is found when it is over, and while it lasts', () => {
   hear(1, nothing);
   suffer([1], { spanMs: 10_000, lateMs: 9900, longestPauseMs: 9900, longestSyncMs: 9900 });

@@ -12,10 +12,19 @@ import {
   reportsIn,
   signOfInterruption,
 } from '../links.ts';
-import { lengthOf, periodOf } from '../periods.ts';
+import { during, lengthOf, periodOf } from '../periods.ts';
+import { median } from '../statistics.ts';
 import { duration } from '../words.ts';
 
+/** A starved node can leave one of its connections unread for this long. */
 const UNREAD_MS = 4000;
+/** A node that keeps pausing for this long can lose its connections and be too slow to establish new ones. */
+const STALLING_MS = 250;
+
+const hasStallingEnd = (link: LinkEpisode) =>
+  [link.sender, link.receiver].some(
+    ({ samples }) => (median(during(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= STALLING_MS,
+  );
 
 /** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
 function silenceOf(link: LinkEpisode): Silence {
@@ -35,6 +44,7 @@ export const linkCut: Cause = {
         const { nodes, words } = placeOf(cut);
         const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
         const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
+        const mayBeStarvation = lengthOf(period) <= UNREAD_MS || cut.every(hasStallingEnd);
         return {
           ...periodOf(period),
           nodes,
@@ -49,8 +59,7 @@ export const linkCut: Cause = {
               `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
             ),
           ),
-          // A starved node can leave one of its connections unread for a second or two.
-          symptomOf: ['addressChanged', 'packetsCorrupted', ...(lengthOf(period) <= UNREAD_MS ? ['cpuStarved'] : [])],
+          symptomOf: ['addressChanged', 'packetsCorrupted', ...(mayBeStarvation ? ['cpuStarved'] : [])],
         };
       }),
   isFoundAsAnother: hasFlaws,
