@@ -4,7 +4,7 @@
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import type { ResponseHeader } from '../../shared/contract/etcd/rpc.ts';
-import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
+import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import { GrpcError, MalformedRequestError } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
 import { clusterIdOf, memberIdOf, termOf } from './identity.ts';
@@ -53,8 +53,19 @@ export function explain(cause: unknown): never {
   throw new GrpcError(code, message, { cause });
 }
 
+/**
+ * etcd's Go client retries a read at its next endpoint after any `Unavailable` error, but a write only if it recognizes
+ * the message, as it does this one. So this must never be the response to a write that may have been proposed.
+ */
+const TRY_ANOTHER_NODE: EtcdError = { code: grpcCode.unavailable, message: 'there is no connection available' };
+
+export function tryAnotherNode(): GrpcError {
+  return new GrpcError(TRY_ANOTHER_NODE.code, TRY_ANOTHER_NODE.message);
+}
+
 const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
   busy: etcdErrors.tooManyRequests,
+  slowDisk: TRY_ANOTHER_NODE,
   noSpace: etcdErrors.noSpace,
   noLeader: etcdErrors.noLeader,
   timeout: etcdErrors.timeout,
@@ -64,6 +75,7 @@ const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
 /** A client must not read these as "it did not happen". */
 const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
   busy: etcdErrors.timeout,
+  slowDisk: etcdErrors.timeout,
   noSpace: etcdErrors.timeout,
   noLeader: etcdErrors.timeoutLeaderLost,
   timeout: etcdErrors.timeout,

@@ -25,7 +25,8 @@ function node() {
     });
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
-  const sharing = new FairSharing({ status: () => status, propose } as unknown as NodePort, () => {});
+  const port = { status: () => status, propose, isDiskBacklogged: false };
+  const sharing = new FairSharing(port as unknown as NodePort, () => {});
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
       ? explain(new NodeUnavailableError('noLeader', false))
@@ -53,7 +54,7 @@ function node() {
       await vi.advanceTimersByTimeAsync(5);
     }
   };
-  return { sharing, status, running, outcomes, send, put, putLarge, reportAfter, drain };
+  return { sharing, port, status, running, outcomes, send, put, putLarge, reportAfter, drain };
 }
 
 function countedOf(certificate: string) {
@@ -240,4 +241,17 @@ test.for([
   put('shop', 100);
   expect(running).toHaveLength(admitted);
   expect(sharing.report().active).toEqual(active);
+});
+
+test('a backlogged disk sends queued and new requests to another node, but not those that have started', async () => {
+  const { port, running, outcomes, putLarge, reportAfter } = node();
+  for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
+  await reportAfter(500);
+  expect(outcomes).toEqual([]);
+  port.isDiskBacklogged = true;
+  await reportAfter(500);
+  putLarge('quiet');
+  await vi.advanceTimersByTimeAsync(0);
+  expect(outcomes).toEqual(Array(3).fill('there is no connection available'));
+  expect(running).toHaveLength(1);
 });

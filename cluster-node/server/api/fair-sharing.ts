@@ -8,13 +8,13 @@ import type { SharingReport } from '../../shared/contract/clients/client-limits.
 import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { RENEWAL_METHOD } from './call-counting.ts';
-import { fail } from './calls.ts';
+import { fail, tryAnotherNode } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { GrpcError, tooManyRequests } from './grpc-frame.ts';
 import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
 import type { Methods } from './guard.ts';
-import { LeaseRenewals } from './lease-renewals.ts';
+import { LeaseRenewals, NO_LEASE } from './lease-renewals.ts';
 import { LeaseShares } from './lease-shares.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
 import { type Pace, RenewalPace } from './renewal-pace.ts';
@@ -33,7 +33,6 @@ const BACKLOG_MS = 200;
 const MIN_BACKLOG_MS = 500;
 /** The leader's limit on undecided slots keeps a backlog of smaller writes down to a few batches. */
 const SMALL_WRITE_BYTES = 1024;
-const NO_LEASE = 0n;
 /** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
 const REFUSAL_DELAY_MS = 1000;
 /** A request with less time left after the queue, besides twice the current latency, is not started. */
@@ -221,7 +220,9 @@ export class FairSharing {
       this.#note(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
-      return queued(lane, { call, bytes, lacksLeader }, (rest, release) => run(request, rest, release));
+      return queued(lane, { call, bytes, lacksLeader, port: this.#port }, (rest, release) =>
+        run(request, rest, release),
+      );
     };
   }
 
@@ -259,19 +260,31 @@ export class FairSharing {
   }
 }
 
+interface QueuedCall {
+  readonly call: Call;
+  readonly bytes: number;
+  readonly lacksLeader: () => boolean;
+  readonly port: Pick<NodePort, 'isDiskBacklogged'>;
+}
+
 /**
  * Without a leader, a write that does not wait for one leaves the queue, so that its method fails it at once. The others
  * stay, or the next leader would begin with all of them as its backlog.
+ * While the disk is backlogged, the running requests do not finish, so all queued ones are sent to another node.
  */
 function queued(
   lane: RequestLane,
-  { call, bytes, lacksLeader }: { readonly call: Call; readonly bytes: number; readonly lacksLeader: () => boolean },
+  { call, bytes, lacksLeader, port }: QueuedCall,
   run: (call: Call, release: Release) => Answer | Promise<Answer>,
 ): Promise<Answer> {
   const queuedAtMs = nowMs();
   return new Promise((resolve, reject) => {
     const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
     const skipsQueue = () => {
+      if (port.isDiskBacklogged) {
+        reject(tryAnotherNode());
+        return true;
+      }
       if (call.caller.isPatient || !lacksLeader()) return false;
       start(() => {});
       return true;

@@ -13,6 +13,9 @@ const PATIENCE_MS = 100;
 const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 7000;
 
+/** No lease has this ID. */
+export const NO_LEASE = 0n;
+
 export interface Renewal {
   /** The lease's remaining time; null: it does not exist, or is left to expire. */
   readonly seconds: number | null;

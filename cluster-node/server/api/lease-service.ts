@@ -9,13 +9,13 @@ import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { checkOperation } from '../../kv/check.ts';
 import type { Operation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
-import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
+import { decodeRequest, explain, fail, Headers, tryAnotherNode, unary } from './calls.ts';
 import { leaseOwner, noteRevocation } from './conflicts.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
 import { noteLeaseClient } from './lease-clients.ts';
-import { LeaseRenewals } from './lease-renewals.ts';
+import { LeaseRenewals, NO_LEASE, type Renewal } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import { settled } from './settled.ts';
@@ -141,13 +141,19 @@ const RENEWAL_BYTES = 512;
 const MAX_RENEWAL_DELAY_MS = 500;
 /** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
 const MAX_DELAYED_PER_LEASE = 16;
+/** Approximate memory of a lease ID in a list. */
+const ID_BYTES = 32;
+/** Time for the stream's other renewals to arrive and be forwarded before its client is sent to another node. */
+const REDIRECT_DELAY_MS = 100;
 
+/** All leases that this node does not know are paced as one lease, `NO_LEASE`. */
 class KeepAliveStream implements Conversation {
   readonly #parts: KeepAliveParts;
-  /** The number of renewals that a limit is delaying, by lease. */
+  /** The number of renewals that a limit or fair sharing is delaying, by lease. */
   readonly #delayed = new Map<bigint, number>();
-  /** The same for renewals that fair sharing is delaying. */
-  readonly #paced = new Map<bigint, number>();
+  /** Unknown leases whose renewals were dropped. They may exist, because this node may lag. */
+  readonly #unverified: bigint[] = [];
+  #redirect: NodeJS.Timeout | undefined;
   #underWay = 0;
   #hasEnded = false;
 
@@ -156,29 +162,24 @@ class KeepAliveStream implements Conversation {
   }
 
   onMessage(bytes: Uint8Array): void {
-    const { port, speaker, renewals } = this.#parts;
+    const { port, speaker } = this.#parts;
+    const { counted } = speaker;
     const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
-    if (this.#delayed.get(ID) === MAX_DELAYED_PER_LEASE) {
-      speaker.counted.isLimited = true;
-      return speaker.counted.answered(null);
-    }
-    const askedAtMs = performance.now();
-    const pace = this.#parts.paceOf(speaker.counted, ID, askedAtMs);
-    if (pace === 'surplus' && this.#paced.has(ID)) return speaker.counted.answered(null);
-    speaker.caller.require((rights) => rights.mayWriteLease(ID));
-    if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
-    noteLeaseClient(port, ID, speaker.counted.who.client);
-    this.#underWay += 1;
+    if (port.isDiskBacklogged) this.#redirect ??= setTimeout(() => this.#redirectIfBacklogged(), REDIRECT_DELAY_MS);
+    const pacedId = port.machine.leases.get(ID) === undefined ? NO_LEASE : ID;
+    const pace = this.#parts.paceOf(counted, pacedId, performance.now());
+    const isOverLimit = this.#parts.isOverLimit(counted.who.client);
+    if (!isOverLimit && pace === 'immediate') return this.#renew(ID);
+    const delayed = this.#delayed.get(pacedId) ?? 0;
+    const isDropped = pace === 'surplus' ? delayed > 0 : isOverLimit && delayed >= MAX_DELAYED_PER_LEASE;
     // A delay slows down a client that renews in a loop, but costs it no lease.
-    const isOverLimit = this.#parts.isOverLimit(speaker.counted.who.client);
-    const renewed =
-      isOverLimit || pace !== 'immediate'
-        ? this.#delay(ID, isOverLimit ? this.#delayed : this.#paced).then(() => renewals.renew(ID))
-        : renewals.renew(ID);
-    void renewed.catch(explain).then(
-      ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
-      (error: unknown) => speaker.fail(error),
-    );
+    if (!isDropped) return this.#renew(ID, pacedId);
+    if (pacedId === NO_LEASE) {
+      if (!speaker.room.take(ID_BYTES)) throw noRoom();
+      this.#unverified.push(ID);
+    }
+    counted.isLimited = isOverLimit;
+    counted.answered(null);
   }
 
   onEnd(): void {
@@ -186,14 +187,46 @@ class KeepAliveStream implements Conversation {
     if (this.#underWay === 0) this.#parts.speaker.end();
   }
 
-  onClose(): void {}
+  onClose(): void {
+    clearTimeout(this.#redirect);
+  }
 
-  async #delay(ID: bigint, counts: Map<bigint, number>): Promise<void> {
-    counts.set(ID, (counts.get(ID) ?? 0) + 1);
-    await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (this.#parts.port.machine.leases.get(ID)?.ttl ?? 1)));
-    const left = (counts.get(ID) ?? 1) - 1;
-    if (left === 0) counts.delete(ID);
-    else counts.set(ID, left);
+  /** A follower with a backlogged disk forwards renewals, but does not learn their results. */
+  #redirectIfBacklogged(): void {
+    const { port, speaker } = this.#parts;
+    this.#redirect = undefined;
+    if (port.isDiskBacklogged && port.status().believedLeader !== port.self.memberSlot) speaker.fail(tryAnotherNode());
+  }
+
+  /** With `pacedId`, the renewal is delayed. */
+  #renew(ID: bigint, pacedId?: bigint): void {
+    const { port, speaker, renewals } = this.#parts;
+    const askedAtMs = performance.now();
+    speaker.caller.require((rights) => rights.mayWriteLease(ID));
+    if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
+    noteLeaseClient(port, ID, speaker.counted.who.client);
+    this.#underWay += 1;
+    const renewed = pacedId === undefined ? renewals.renew(ID) : this.#renewLater(ID, pacedId);
+    void renewed.catch(explain).then(
+      ({ seconds, revision }) => this.#answer(ID, { seconds: leftOf(seconds, askedAtMs), revision }),
+      (error: unknown) => speaker.fail(error),
+    );
+  }
+
+  async #renewLater(ID: bigint, pacedId: bigint): Promise<Renewal> {
+    const { port, speaker, renewals } = this.#parts;
+    this.#delayed.set(pacedId, (this.#delayed.get(pacedId) ?? 0) + 1);
+    await sleep(Math.min(MAX_RENEWAL_DELAY_MS, 100 * (port.machine.leases.get(ID)?.ttl ?? 1)));
+    const left = (this.#delayed.get(pacedId) ?? 1) - 1;
+    if (left === 0) this.#delayed.delete(pacedId);
+    else this.#delayed.set(pacedId, left);
+    const dropped = this.#unverified.splice(0);
+    const renewal = await renewals.renew(ID);
+    if (dropped.length === 0 || !speaker.isOpen) return renewal;
+    // This node has now applied every grant that preceded the dropped renewals.
+    speaker.room.give(dropped.length * ID_BYTES);
+    for (const id of new Set(dropped.filter((one) => port.machine.leases.get(one) !== undefined))) this.#renew(id);
+    return renewal;
   }
 
   #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {

@@ -17,7 +17,7 @@ import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.
 
 export class NodeUnavailableError extends Error {
   override readonly name = 'NodeUnavailableError';
-  readonly reason: 'busy' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
+  readonly reason: 'busy' | 'slowDisk' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
   /** False when the operation was certainly not proposed; true when it may still be applied. */
   readonly mayHaveHappened: boolean;
   constructor(reason: NodeUnavailableError['reason'], mayHaveHappened: boolean) {
@@ -91,6 +91,8 @@ export interface NodePort {
   readonly leaderBallot: Ballot;
   /** This node's data is not the cluster's, or may not be, so it serves no clients. */
   readonly isShut: boolean;
+  /** So much waits for this node's disk that it accepts no more log entries. Its clients should use another node. */
+  readonly isDiskBacklogged: boolean;
   /**
    * null: a call may begin now. Otherwise it waits for this, a few seconds at most, while the node is compared with the
    * others. Rejects with NodeUnavailableError.

@@ -228,6 +228,10 @@ export class ClientPort implements NodePort {
     return this.#parts.gate.isShut;
   }
 
+  get isDiskBacklogged(): boolean {
+    return this.#parts.logDisk.isBacklogged;
+  }
+
   admission(): Promise<void> | null {
     return this.#parts.gate.admission();
   }
@@ -342,8 +346,9 @@ export class ClientPort implements NodePort {
     if (this.isStopping || this.isShut || !this.#isMember() || this.#parts.links.isOvertaken)
       return new NodeUnavailableError('stopping', false);
     const { pending, logDisk, loop } = this.#parts;
-    const isBusy = pending.size >= MAX_PENDING_CALLS || logDisk.isBacklogged || loop.isBacklogged;
-    return isBusy && !isRenewal ? new NodeUnavailableError('busy', false) : null;
+    if (isRenewal) return null;
+    if (logDisk.isBacklogged) return new NodeUnavailableError('slowDisk', false);
+    return pending.size >= MAX_PENDING_CALLS || loop.isBacklogged ? new NodeUnavailableError('busy', false) : null;
   }
 
   #tellPeers(call: MemberCall): void {

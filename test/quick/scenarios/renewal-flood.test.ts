@@ -1,10 +1,36 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Speaker } from '../../../cluster-node/server/api/grpc-conversation.ts';
 import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
+import { RenewalPace } from '../../../cluster-node/server/api/renewal-pace.ts';
 import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
+
+function openStream(isOverLimit: boolean, paceOf?: Parameters<typeof keepAliveMethods>[2]) {
+  let heldBytes = 0;
+  const responses: pb.LeaseKeepAliveResponse[] = [];
+  const failures: string[] = [];
+  const speaker = {
+    isOpen: true,
+    caller: { require: () => {} },
+    counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
+    room: { take: (bytes: number) => (heldBytes += bytes), give: (bytes: number) => (heldBytes -= bytes) },
+    say: (bytes: Uint8Array) => responses.push(pb.LeaseKeepAliveResponse.decode(bytes)),
+    fail: ({ message }: Error) => failures.push(message),
+  } as unknown as Speaker;
+  const port = new SingleMachinePort();
+  const [, open] = keepAliveMethods(port, () => isOverLimit, paceOf)[0]!;
+  const stream = open(speaker);
+  return {
+    port,
+    responses,
+    failures,
+    grant: (ID: bigint) => port.propose({ kind: 'leaseGrant', request: { ID, TTL: 2n } }),
+    renew: (ID: bigint) => stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID })),
+    answered: () => until('the responses', () => heldBytes === 0),
+  };
+}
 
 test.each([
   { isOverLimit: false, pace: 'immediate', isDelayed: false, expected: 101 },
@@ -14,32 +40,52 @@ test.each([
 ] as const)(
   'a flood of renewals spares other leases and later renewals: %j',
   async ({ isOverLimit, pace, isDelayed, expected }) => {
-    let [pending, responses] = [0, 0];
-    const speaker = {
-      isOpen: true,
-      caller: { require: () => {} },
-      counted: { who: { client: { address: '10.0.0.7', certificate: 'registry', user: null } }, answered: () => {} },
-      room: { take: () => (pending += 1), give: () => (pending -= 1) },
-      say: () => (responses += 1),
-    } as unknown as Speaker;
-    const port = new SingleMachinePort();
+    const { port, responses, grant, renew, answered } = openStream(isOverLimit, () => pace);
+    await Promise.all([1n, 2n].map(grant));
     const propose = vi.spyOn(port, 'propose');
-    const [, open] = keepAliveMethods(
-      port,
-      () => isOverLimit,
-      () => pace,
-    )[0]!;
-    const stream = open(speaker);
     for (const round of [1, 2]) {
       propose.mockClear();
-      for (const ID of [...Array<bigint>(100).fill(1n), 2n])
-        stream.onMessage(encodeMessage(pb.LeaseKeepAliveRequest, { ID }));
+      for (const ID of [...Array<bigint>(100).fill(1n), 2n]) renew(ID);
       // Runs after all pending promise callbacks, and before any timer.
       await Promise.resolve();
       await new Promise((resolve) => process.nextTick(resolve));
       expect(propose.mock.calls.length === 0).toBe(isDelayed);
-      await until('the responses', () => pending === 0);
-      expect(responses).toBe(round * expected);
+      await answered();
+      expect(responses).toHaveLength(round * expected);
     }
   },
 );
+
+test.each([
+  { isOverLimit: false, expected: 2049 },
+  { isOverLimit: true, expected: 16 },
+])('a flood of unknown lease IDs is paced, and spares leases that exist: %j', async ({ isOverLimit, expected }) => {
+  const pace = new RenewalPace();
+  const { port, responses, grant, renew, answered } = openStream(isOverLimit, (_, ID) => pace.next('registry', ID, 0));
+  await grant(1n);
+  for (let ID = 5000n; ID > 0n; ID--) renew(ID);
+  await new Promise((resolve) => process.nextTick(resolve));
+  // This node lags: it applies the grant of lease 2 only just before its next proposal.
+  vi.spyOn(port, 'propose').mockImplementationOnce((operation) => grant(2n).then(() => port.propose(operation)));
+  await answered();
+  expect(new Set(responses.filter(({ TTL }) => TTL > 0n).map(({ ID }) => ID))).toEqual(new Set([1n, 2n]));
+  expect(responses).toHaveLength(expected + 2);
+});
+
+test.each([
+  { believedLeader: 2, recovers: false, expected: ['there is no connection available'] },
+  { believedLeader: 2, recovers: true, expected: [] },
+  { believedLeader: 1, recovers: false, expected: [] },
+])('a follower with a backlogged disk forwards a renewal and ends the stream: %j', async (row) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { port, failures, renew } = openStream(false);
+  vi.spyOn(port, 'status').mockReturnValue({ believedLeader: row.believedLeader, decidedUpTo: 0, appliedUpTo: 0 });
+  const propose = vi.spyOn(port, 'propose').mockReturnValue(new Promise(() => {}));
+  port.isDiskBacklogged = true;
+  renew(1n);
+  port.isDiskBacklogged = !row.recovers;
+  await vi.advanceTimersByTimeAsync(100);
+  expect(propose).toHaveBeenCalledOnce();
+  expect(failures).toEqual(row.expected);
+});

@@ -78,6 +78,7 @@ export class HealthChecks {
 function failureInWords(error: unknown): string {
   const { tooManyRequests: busy, noSpace, noLeader, timeout, stopped: stopping } = etcdErrors;
   const reason = error instanceof NodeUnavailableError ? error.reason : 'timeout';
+  if (reason === 'slowDisk') return 'the disk of this node is stalled or too slow';
   return { busy, noSpace, noLeader, timeout, stopping }[reason].message;
 }
 

@@ -52,6 +52,7 @@ const certainlyNotNow = new Set([
   'etcdserver: no leader',
   'etcdserver: too many requests',
   'etcdserver: server stopped',
+  'there is no connection available',
 ]);
 /** etcd's API fixes these texts, and has nothing else to tell its errors apart. */
 const refusals = new Map<string, Refusal>([

@@ -121,6 +121,7 @@ describe('in the clear', () => {
   test.each<[NodeUnavailableError['reason'], boolean, number, string]>([
     ['noLeader', false, 14, 'etcdserver: no leader'],
     ['busy', false, 8, 'etcdserver: too many requests'],
+    ['slowDisk', true, 14, 'etcdserver: request timed out'],
     ['timeout', true, 14, 'etcdserver: request timed out'],
     ['noLeader', true, 14, 'etcdserver: request timed out, possibly due to previous leader failure'],
     ['stopping', false, 14, 'etcdserver: server stopped'],

@@ -5,8 +5,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
 import { until } from '../../../fixtures/until.ts';
 import { ETCDCTL, hasEtcdctl } from '../../../fixtures/etcd/real-etcd.ts';
 import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
@@ -50,6 +51,13 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
       'p/a\n\np/b',
     );
     expect(await etcdctl('del', 'p/', '--prefix', '--prev-kv')).toBe('2\np/a\n3\np/b\ntwo words');
+  });
+
+  test('retries a write that was refused because of a backlogged disk', async () => {
+    const propose = vi.spyOn(port, 'propose').mockRejectedValueOnce(new NodeUnavailableError('slowDisk', false));
+    expect(await etcdctl('del', 'absent')).toBe('0');
+    expect(propose).toHaveBeenCalledTimes(2);
+    propose.mockRestore();
   });
 
   test('txn', async () => {

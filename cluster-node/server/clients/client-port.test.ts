@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { ClientPort, type ClientPortParts } from './client-port.ts';
+
+test.each([
+  { backlogged: 'logDisk', reason: 'slowDisk' },
+  { backlogged: 'loop', reason: 'busy' },
+])('a backlog in $backlogged refuses requests as $reason', async ({ backlogged, reason }) => {
+  const port = new ClientPort({
+    config: {},
+    self: { memberSlot: 1 },
+    membership: { slots: [1] },
+    pending: { size: 0 },
+    gate: {},
+    links: {},
+    logDisk: { isBacklogged: backlogged === 'logDisk' },
+    loop: { isBacklogged: backlogged === 'loop' },
+  } as unknown as ClientPortParts);
+  await expect(port.readBarrier(1000)).rejects.toMatchObject({ reason, mayHaveHappened: false });
+  expect(port.isDiskBacklogged).toBe(backlogged === 'logDisk');
+});
