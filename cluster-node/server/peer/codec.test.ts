@@ -206,6 +206,23 @@ test('a stream is cut into the same frames wherever it is broken', () => {
   }
 });
 
+test.each([1000, 16_384, 70_001])(
+  'decoded values outlast the memory in which chunks of %i bytes are joined',
+  (step) => {
+    const values = [300, 70_000, 5000, 500_000, 10, 900_000, 400_000, 400_000].map((bytes, at) =>
+      Buffer.alloc(bytes, `value ${at}`),
+    );
+    const request = { origin: 1, boot: 1, sequence: 1 };
+    const stream = Buffer.concat(values.map((value) => encodeFrame({ kind: 'forward', request, value, hops: 0 })));
+    const splitter = new FrameSplitter();
+    const seen: Frame[] = [];
+    for (let at = 0; at < stream.length; at += step)
+      seen.push(...splitter.push(stream.subarray(at, at + step)).map(decodeFrame));
+    const areIntact = seen.map((frame, at) => frame.kind === 'forward' && values[at]?.equals(frame.value));
+    expect(areIntact).toEqual(values.map(() => true));
+  },
+);
+
 test('a frame that is empty or too long ends the stream', () => {
   for (const length of [0, MAX_FRAME_BYTES + 1, 2 ** 32 - 1]) {
     const bytes = Buffer.alloc(8);

@@ -33,6 +33,8 @@ const PING_MS = 500;
 const SILENCE_MS = 2000;
 /** Size limit of one write, so that completed writes show progress even on a slow path. */
 const WRITE_BYTES = 256 * 1024;
+/** From this average size, frames are cheaper to write as a vector than to copy into one buffer. */
+const VECTOR_FRAME_BYTES = 2048;
 
 export interface PeerAddress extends MemberAddress {
   /** The previous address of a member that moves. It may still be there, so both addresses are tried in turn. */
@@ -113,7 +115,12 @@ export class OutboundLink {
     this.#dueFlush = undefined;
     const socket = this.#socket;
     if (!this.#isUp || socket === null) return;
-    while (!this.#queue.isEmpty && !socket.writableNeedDrain) socket.write(this.#queue.take(WRITE_BYTES, this.#news()));
+    while (!this.#queue.isEmpty && !socket.writableNeedDrain) {
+      const frames = this.#queue.take(WRITE_BYTES);
+      const news = this.#news();
+      if (news !== null) frames.unshift(news);
+      writeTogether(socket, frames);
+    }
   }
 
   #news(): Buffer | null {
@@ -267,6 +274,18 @@ export class OutboundLink {
     }
     const delayMs = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** this.#failures++);
     this.#timer = setTimeout(() => this.#connect(), delayMs * (0.5 + Math.random() / 2));
+  }
+}
+
+function writeTogether(socket: tls.TLSSocket, frames: readonly Buffer[]): void {
+  let bytes = 0;
+  for (const frame of frames) bytes += frame.length;
+  if (frames.length === 1) socket.write(frames[0] as Buffer);
+  else if (bytes < frames.length * VECTOR_FRAME_BYTES) socket.write(Buffer.concat(frames, bytes));
+  else {
+    socket.cork();
+    for (const frame of frames) socket.write(frame);
+    socket.uncork();
   }
 }
 

@@ -11,7 +11,7 @@ test('past its bound the queue drops heartbeats first, then the oldest', () => {
   expect(queue.droppedFrames).toBe(0);
   queue.push(frame(9, true));
   const kept = queue.take(MAX_QUEUED_BYTES);
-  const marks = new Set(kept);
+  const marks = new Set(Buffer.concat(kept));
   expect([...marks]).toEqual([4, 6, 8, 9]);
   expect(queue.droppedFrames).toBe(5);
   expect(queue.isEmpty).toBe(true);
@@ -21,7 +21,7 @@ test('frames leave in order, in pieces no larger than asked for unless one frame
   const queue = new OutboundQueue();
   for (const size of [3, 3, 10, 1]) queue.push({ bytes: Buffer.alloc(size, size), isEssential: true });
   const pieces: number[] = [];
-  while (!queue.isEmpty) pieces.push(queue.take(6).length);
+  while (!queue.isEmpty) pieces.push(Buffer.concat(queue.take(6)).length);
   expect(pieces).toEqual([6, 10, 1]);
 });
 
@@ -29,6 +29,7 @@ test('one frame above the bound waits among the others, and a second is dropped'
   const queue = new OutboundQueue();
   const huge = Buffer.alloc(MAX_QUEUED_BYTES + 1);
   for (const bytes of [huge, Buffer.alloc(1), huge]) queue.push({ bytes, isEssential: true });
-  expect([queue.take(1).length, queue.take(1).length, queue.isEmpty]).toEqual([huge.length, 1, true]);
+  const takeSizes = () => queue.take(1).map(({ length }) => length);
+  expect([takeSizes(), takeSizes(), queue.isEmpty]).toEqual([[huge.length], [1], true]);
   expect(queue.droppedFrames).toBe(1);
 });

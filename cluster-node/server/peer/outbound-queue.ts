@@ -34,8 +34,8 @@ export class OutboundQueue {
     if (this.#bytes > MAX_QUEUED_BYTES) this.#shrink();
   }
 
-  /** The oldest frames up to `maxBytes` as one piece, at least one, behind `first`; the queue must not be empty. */
-  take(maxBytes: number, first: Buffer | null = null): Buffer {
+  /** The oldest frames up to `maxBytes`, at least one; the queue must not be empty. */
+  take(maxBytes: number): Buffer[] {
     const taken: Buffer[] = [];
     let bytes = 0;
     for (const frame of this.#frames) {
@@ -45,8 +45,7 @@ export class OutboundQueue {
       this.#bytes -= countedBytes(frame);
     }
     this.#frames.splice(0, taken.length);
-    if (first !== null) return Buffer.concat([first, ...taken], first.length + bytes);
-    return taken.length === 1 ? (taken[0] as Buffer) : Buffer.concat(taken, bytes);
+    return taken;
   }
 
   clear(): void {
