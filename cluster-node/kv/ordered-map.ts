@@ -37,7 +37,7 @@ const NO_HISTORY = { isDeletion: () => false, revision: () => 0 };
 
 interface Counting<Value> {
   readonly revision: number;
-  /** Asked for the keys of blocks that have changed since, or that lie partly outside the range. */
+  /** Asked for the keys of blocks that have changed since, or that have deleted keys and lie partly outside the range. */
   readonly existed: (newest: Value) => boolean;
   /** No further block is begun after this many visits of keys or whole blocks. */
   readonly atMost: number;
@@ -156,7 +156,9 @@ export class OrderedMap<Value> {
       const { keys, values, existing, steadySince } = this.#block(at);
       if (visits++ >= atMost) return { count, next: keys[first] ?? null };
       const last = end === null || (keys.at(-1) ?? '') < end ? keys.length : lowerBound(keys, end);
-      if (first === 0 && last === keys.length && steadySince <= revision) count += existing;
+      const isSteady = steadySince <= revision;
+      if (isSteady && existing === keys.length) count += Math.max(0, last - first);
+      else if (isSteady && first === 0 && last === keys.length) count += existing;
       else for (let place = first; place < last; place++, visits++) count += Number(existed(values[place] as Value));
       if (last < keys.length) break;
     }

@@ -48,3 +48,27 @@ test('a list in pages visits each key a few times, not once for each page', () =
   }
   expect(visits.mock.calls.length).toBeLessThan(4 * 20_000);
 });
+
+test('counting part of a block in which no key was deleted visits no key', () => {
+  const store = storeWith(2000);
+  const visits = vi.spyOn(store.versions, 'at');
+  const request = RangeRequest.create({ key: keyOf(100), rangeEnd: keyOf(1700), countOnly: true });
+  expect(atOnce(select(store, request, { now: store.revision })).count).toBe(1600);
+  expect(visits).not.toHaveBeenCalled();
+});
+
+test('a count equals the number of listed keys, also for reversed ranges and earlier revisions', () => {
+  const store = storeWith(1500);
+  for (let step = 0; step < 400; step++) {
+    const changed = keyOf((Math.floor(step / 40) * 331) % 1600);
+    if (step % 40 === 10) atOnce(store.deleteRange({ key: changed, rangeEnd: new Uint8Array(0) }));
+    if (step % 40 === 30) store.put({ key: changed, value: changed, lease: 0n });
+    store.commit();
+    const from = (step * 37) % 1600;
+    const range = { key: keyOf(from), rangeEnd: keyOf(Math.max(0, from - 100 + ((step * 53) % 900))) };
+    const at = { now: Math.max(1, store.revision - (step % 3)) };
+    const { refs } = atOnce(select(store, RangeRequest.create(range), at));
+    const { count } = atOnce(select(store, RangeRequest.create({ ...range, countOnly: true }), at));
+    expect(count, `step ${step}`).toBe(refs.length);
+  }
+});

@@ -8,7 +8,7 @@ import {
   RangeRequest_SortTarget as Target,
 } from '../shared/contract/etcd/rpc.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
-import type { KeyText } from './ordered-map.ts';
+import { keyText } from './ordered-map.ts';
 import { leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
 import { endOf, type Store } from './store.ts';
 import type { VersionRef, Versions } from './versions.ts';
@@ -113,8 +113,10 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   const refs: VersionRef[] = [];
   const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
-  let from: KeyText | null = null;
-  for (; ; yield) {
+  // Counting a range rarely needs to visit its keys.
+  const needsVisits = wanted > 0 || request.rangeEnd.length === 0;
+  let from = needsVisits ? null : keyText(request.key);
+  for (; needsVisits; yield) {
     const found: VersionRef[] = [];
     from = store.someExisting(request, { revision, atMost, from }, found);
     count += found.length;

@@ -5,7 +5,7 @@
  * A page holds the changes of 1,024 consecutive revisions. A snapshot brings its versions key by key, so loading one only
  * appends each to its page, and a page is sorted when it is first needed.
  */
-import type { VersionRef, Versions } from './versions.ts';
+import { asVersionRef, type VersionRef, type Versions } from './versions.ts';
 
 const PAGE_REVISIONS = 1024;
 const GROWTH = 1.25;
@@ -77,7 +77,7 @@ export class RevisionIndex {
       const page = this.#pages.get(number);
       if (page === undefined) continue;
       for (let at = this.#placeOf(page, from) + (number === pageOf(from) ? skip : 0); at < page.length; at++) {
-        const ref = page.refs[at] as VersionRef;
+        const ref = refAt(page, at);
         const revision = this.#versions.revision(ref);
         if (revision > upTo || !look(ref, revision)) return;
       }
@@ -122,9 +122,10 @@ export class RevisionIndex {
     if (page.sortedUpTo === Infinity) this.#sort(page);
     if (revision > page.sortedUpTo) return page.length;
     let low = 0;
+    // Watchers ask for the newest revisions, so the search begins at the end, with growing strides.
     for (let high = page.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (this.#versions.revision(page.refs[middle] as VersionRef) < revision) low = middle + 1;
+      const middle = Math.max((low + high) >>> 1, 2 * high - page.length - 1);
+      if (this.#versions.revision(refAt(page, middle)) < revision) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -136,7 +137,7 @@ export class RevisionIndex {
     const offsets = new Uint16Array(length);
     const ends = new Uint32Array(PAGE_REVISIONS);
     for (let at = 0; at < length; at++) {
-      const offset = this.#versions.revision(refs[at] as VersionRef) % PAGE_REVISIONS;
+      const offset = this.#versions.revision(refAt(page, at)) % PAGE_REVISIONS;
       offsets[at] = offset;
       (ends[offset] as number)++;
     }
@@ -144,9 +145,13 @@ export class RevisionIndex {
     page.refs = new Float64Array(length);
     for (let at = length - 1; at >= 0; at--)
       page.refs[--(ends[offsets[at] as number] as number)] = refs[at] as VersionRef;
-    page.sortedUpTo = this.#versions.revision(page.refs[length - 1] as VersionRef);
+    page.sortedUpTo = this.#versions.revision(refAt(page, length - 1));
     this.sorted += length;
   }
+}
+
+function refAt({ refs }: Page, at: number): VersionRef {
+  return asVersionRef(refs[at] as number);
 }
 
 function pageOf(revision: number): number {

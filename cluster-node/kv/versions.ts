@@ -26,6 +26,14 @@ export type VersionRef = number;
 /** The predecessor of a key's first version, and of the oldest one that a compaction kept. */
 export const NO_VERSION: VersionRef = 0;
 
+/**
+ * For a reference that was read from memory as a float. V8 would keep it on the heap, and recompile every function that
+ * receives it with floating-point arithmetic.
+ */
+export function asVersionRef(stored: number): VersionRef {
+  return stored < 2 ** 31 ? stored | 0 : stored;
+}
+
 const PREVIOUS = 0;
 const KEY_BYTES = 8;
 const SHORT_VALUE_BYTES = 10;
@@ -176,7 +184,7 @@ export class Versions {
   }
 
   previous(ref: VersionRef): VersionRef {
-    return this.slabs.of(ref).numbers.getFloat64(offsetOf(ref) + PREVIOUS, true);
+    return asVersionRef(this.slabs.of(ref).numbers.getFloat64(offsetOf(ref) + PREVIOUS, true));
   }
 
   setPrevious(ref: VersionRef, previous: VersionRef): void {

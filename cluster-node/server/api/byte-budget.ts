@@ -17,8 +17,9 @@ export class ByteBudget implements Budget {
   #left: number;
 
   constructor(bytes: number, ...wholes: readonly Budget[]) {
-    this.#bytes = bytes;
-    this.#left = bytes;
+    // A capacity that was computed as a fraction would make V8 use floating-point arithmetic for all budgets.
+    this.#bytes = Math.floor(bytes);
+    this.#left = this.#bytes;
     this.#wholes = wholes;
   }
 

@@ -16,7 +16,7 @@ export class FairBudget implements Budget {
 
   /** A part that is alone leaves `1 / (multiple + 1)` of the capacity free. */
   constructor(capacity: number, multiple: number, parent: FairBudget | null = null) {
-    this.#capacity = capacity;
+    this.#capacity = Math.floor(capacity);
     this.#multiple = multiple;
     this.#parent = parent;
   }
@@ -51,7 +51,7 @@ export class FairBudget implements Budget {
   }
 
   give(amount: number): void {
-    this.#add(-amount);
+    if (amount !== 0) this.#add(-amount);
   }
 
   /** In an application that is over its share, light clients may still use half of the reserve. */
