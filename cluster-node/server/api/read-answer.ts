@@ -17,13 +17,16 @@ import { STEP, type Steps } from '../../kv/steps.ts';
 import type { VersionRef } from '../../kv/versions.ts';
 import { fail, type Headers } from './calls.ts';
 import type { Answer, Call } from './grpc-server.ts';
+import { BULK_WRITE_BYTES } from './http2/output-memory.ts';
 import { runSteps } from './later-steps.ts';
 import { LongAnswer } from './long-answer.ts';
 import { fieldHead, PairEncoder } from '../../kv/pair-encoding.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
-/** A piece ends with the pair that fills it to this size. */
-const PIECE_BYTES = 128 * 1024;
+/** A piece ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
+const PIECE_BYTES = BULK_WRITE_BYTES - 16 * 1024;
+/** A smaller answer is built at once. */
+const LONG_BYTES = 128 * 1024;
 /** In one step. Each pair takes several times as long as finding it did. */
 const PAIRS_MEASURED = STEP / 8;
 /** What gRPC's libraries can receive, and etcd's limit. */
@@ -127,7 +130,7 @@ class AnswerWriter {
   }
 
   answer(read: Read, header: ResponseHeader, owner: KeyedClient): Answer {
-    if (this.#pairsBytes < PIECE_BYTES) {
+    if (this.#pairsBytes < LONG_BYTES) {
       this.#keep(this.#pairsBytes);
       return encoded(this.#response(read, header, true));
     }

@@ -7,6 +7,12 @@ import type { NodeTrust } from '../../shared/contract/cluster/trust.ts';
 /** OpenSSL's addition to a certificate (X509_CERT_AUX) that says: trusted for clients, whoever has signed it. */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
 
+const PREFERRED_CIPHER = 'TLS_AES_128_GCM_SHA256';
+/** Node's cipher suites, but with AES-128 before the slower AES-256 in TLS 1.3, as in etcd. */
+const CIPHERS = tls.DEFAULT_CIPHERS.split(':')
+  .toSorted((left, right) => Number(right === PREFERRED_CIPHER) - Number(left === PREFERRED_CIPHER))
+  .join(':');
+
 /** PEM texts. Read them for each connection and keep no copy, because they change when the files do. */
 export interface TlsTexts {
   /** One authority, or several while one replaces another. */
@@ -58,6 +64,7 @@ export function createTlsServer(
   const clientCas = () => texts.trust?.clientCas ?? [];
   const current = () => ({
     ...options,
+    ciphers: CIPHERS,
     ca: [texts.ca, ...clientCas().map(asAnchor)],
     cert: texts.cert,
     key: texts.key,

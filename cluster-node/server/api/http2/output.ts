@@ -3,26 +3,23 @@
  * that produced them, because a write is the most expensive part of a small answer. While a write is under way, the
  * next one fills.
  */
-import type { Socket } from 'node:net';
-import { FRAME_HEAD_BYTES, type FrameHead, MAX_FRAME_BYTES } from './wire.ts';
+import type { Writable } from 'node:stream';
+import { BULK_WRITE_BYTES, OutputMemory, WRITE_BYTES } from './output-memory.ts';
+import { FRAME_HEAD_BYTES, type FrameHead } from './wire.ts';
 
-/** Streams wait while the buffer holds this much and cannot be written. */
-const WRITE_BYTES = 64 * 1024;
-/** Holds the frame that passes `WRITE_BYTES`, and some trailers. */
-const BUFFER_BYTES = WRITE_BYTES + MAX_FRAME_BYTES + 1024;
-const MAX_SPARE_BUFFERS = 32;
 const NOTHING = Buffer.alloc(0);
-
-/** Shared by all connections, so that an idle one holds no buffer and a busy one allocates none. */
-const spareBuffers: Buffer[] = [];
+const memory = new OutputMemory();
 
 export class Output {
   /** The payload of all frames so far. */
   totalBytes = 0;
-  readonly #socket: Socket;
+  readonly #socket: Writable;
   readonly #onWritten: () => void;
   #bytes: Buffer = NOTHING;
   #used = 0;
+  /** Streams wait while the buffer holds this much and cannot be written. */
+  #writeBytes = WRITE_BYTES;
+  #wasLastWriteFull = false;
   #isFlushDue = false;
   readonly #flushSoon = (): void => {
     this.#isFlushDue = false;
@@ -30,9 +27,10 @@ export class Output {
   };
 
   /** `onWritten` is called when the kernel has taken something. */
-  constructor(socket: Socket, onWritten: () => void) {
+  constructor(socket: Writable, onWritten: () => void) {
     this.#socket = socket;
     this.#onWritten = onWritten;
+    socket.once('close', () => memory.release(this.#detach(), true));
   }
 
   /** Bytes that the kernel has not taken yet. */
@@ -42,8 +40,8 @@ export class Output {
 
   /** False while streams should hold back their data. */
   hasRoom(): boolean {
-    if (this.#used >= WRITE_BYTES) this.#flushIfFree();
-    return this.#used < WRITE_BYTES;
+    if (this.#used >= this.#writeBytes) this.#flushIfFree();
+    return this.#used < this.#writeBytes;
   }
 
   /** Appends a frame; the payload is copied. */
@@ -73,13 +71,11 @@ export class Output {
   /** Also behind a write that is under way. */
   flush(): void {
     if (this.#used === 0 || !this.#socket.writable) return;
-    const buffer = this.#bytes;
     const used = this.#used;
-    this.#bytes = NOTHING;
-    this.#used = 0;
+    const buffer = this.#detach();
+    this.#wasLastWriteFull = used >= WRITE_BYTES;
     this.#socket.write(buffer.subarray(0, used), (error) => {
-      if (!error && buffer.length === BUFFER_BYTES && spareBuffers.length < MAX_SPARE_BUFFERS)
-        spareBuffers.push(buffer);
+      memory.release(buffer, !error);
       this.#flushIfFree();
       this.#onWritten();
     });
@@ -89,12 +85,22 @@ export class Output {
     if (this.#socket.writableLength === 0) this.flush();
   }
 
+  #detach(): Buffer {
+    const buffer = this.#bytes;
+    this.#bytes = NOTHING;
+    this.#used = 0;
+    return buffer;
+  }
+
   #grow(needed: number): void {
-    const grown =
-      needed <= BUFFER_BYTES
-        ? (spareBuffers.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES))
-        : Buffer.allocUnsafeSlow(2 * needed);
-    if (this.#used > 0) grown.set(this.#bytes.subarray(0, this.#used));
+    const isBulk = this.#wasLastWriteFull && needed <= BULK_WRITE_BYTES && this.#socket.writable;
+    const bulk = isBulk ? memory.takeBulk() : null;
+    const grown = bulk ?? memory.take(needed);
+    if (this.#used > 0) {
+      grown.set(this.#bytes.subarray(0, this.#used));
+      memory.release(this.#bytes, true);
+    }
     this.#bytes = grown;
+    this.#writeBytes = bulk === null ? WRITE_BYTES : BULK_WRITE_BYTES;
   }
 }

@@ -1,0 +1,39 @@
+/** Output buffers, shared by all connections, so that an idle connection holds none and a busy one allocates none. */
+import { MAX_FRAME_BYTES } from './wire.ts';
+
+export const WRITE_BYTES = 64 * 1024;
+/** Each write costs a turn of the event loop and wakes the client, so long responses are written in larger parts. */
+export const BULK_WRITE_BYTES = 256 * 1024;
+/** A client that stops reading keeps its buffers. When this many are in use, connections get ordinary ones. */
+export const MAX_BULK_BUFFERS = 16;
+/** Holds the frame that passes the size of a write, and some trailers. */
+const MARGIN_BYTES = MAX_FRAME_BYTES + 1024;
+const BUFFER_BYTES = WRITE_BYTES + MARGIN_BYTES;
+const MAX_SPARE_BUFFERS = 32;
+
+export class OutputMemory {
+  readonly #spare: Buffer[] = [];
+  readonly #spareBulk: Buffer[] = [];
+  readonly #bulkInUse = new Set<Buffer>();
+
+  /** Returns a buffer of at least this size. */
+  take(bytes: number): Buffer {
+    if (bytes > BUFFER_BYTES) return Buffer.allocUnsafeSlow(2 * bytes);
+    return this.#spare.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  }
+
+  /** Returns a buffer for `BULK_WRITE_BYTES`, or null if all are in use. */
+  takeBulk(): Buffer | null {
+    if (this.#bulkInUse.size >= MAX_BULK_BUFFERS) return null;
+    const buffer = this.#spareBulk.pop() ?? Buffer.allocUnsafeSlow(BULK_WRITE_BYTES + MARGIN_BYTES);
+    this.#bulkInUse.add(buffer);
+    return buffer;
+  }
+
+  /** Call this once for every buffer. One that a failed write may still refer to is not reusable. */
+  release(buffer: Buffer, isReusable: boolean): void {
+    if (buffer.length === BUFFER_BYTES) {
+      if (isReusable && this.#spare.length < MAX_SPARE_BUFFERS) this.#spare.push(buffer);
+    } else if (this.#bulkInUse.delete(buffer) && isReusable) this.#spareBulk.push(buffer);
+  }
+}

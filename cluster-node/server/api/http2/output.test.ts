@@ -1,0 +1,54 @@
+import { once } from 'node:events';
+import { Writable } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
+import { Output } from './output.ts';
+import { BULK_WRITE_BYTES, MAX_BULK_BUFFERS, WRITE_BYTES } from './output-memory.ts';
+import { FRAME_HEAD_BYTES, frameType } from './wire.ts';
+
+const FRAME_BYTES = 1024;
+
+/** A connection with an endless response of `mark` bytes, whose client reads only when it is told to. */
+function connection(mark: number) {
+  const writes: { bytes: Buffer; done: (error?: Error) => void }[] = [];
+  const socket = new Writable({ write: (bytes: Buffer, _, done) => void writes.push({ bytes, done }) });
+  const output = new Output(socket, () => {});
+  const payload = Buffer.alloc(FRAME_BYTES - FRAME_HEAD_BYTES, mark);
+  const fill = () => {
+    while (output.hasRoom()) output.frame({ type: frameType.data, flags: 0, streamId: 1 }, payload);
+  };
+  /** Completes one write, and returns its size. */
+  const read = () => {
+    const { bytes, done } = writes.shift() as (typeof writes)[number];
+    expect(bytes.subarray(-payload.length).equals(payload)).toBe(true);
+    done();
+    fill();
+    return bytes.length;
+  };
+  const close = async () => {
+    if (socket.destroyed) return;
+    await once(socket.destroy(), 'close');
+    writes.shift()?.done(new Error('the connection was reset'));
+  };
+  onTestFinished(close);
+  fill();
+  return { output, read, close };
+}
+
+test('long responses get larger writes, and connections never share a buffer', () => {
+  const connections = [connection(1), connection(2)];
+  for (const bytes of [WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES, BULK_WRITE_BYTES])
+    expect(connections.map(({ read }) => read())).toEqual([bytes, bytes]);
+});
+
+test('clients that stop reading hold a bounded number of large buffers, until they disconnect', async () => {
+  for (let round = 0; round < 2; round++) {
+    const stalled = Array.from({ length: MAX_BULK_BUFFERS }, (_, at) => {
+      const one = connection(at);
+      one.read();
+      return one;
+    });
+    const heldBytes = stalled.reduce((sum, { output }) => sum + output.unsent, 0);
+    expect(heldBytes).toBe(MAX_BULK_BUFFERS * (BULK_WRITE_BYTES + WRITE_BYTES));
+    await Promise.all(stalled.map(({ close }) => close()));
+  }
+});
