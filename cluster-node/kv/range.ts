@@ -113,10 +113,9 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   const refs: VersionRef[] = [];
   const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
-  // Counting a range rarely needs to visit its keys.
-  const needsVisits = wanted > 0 || request.rangeEnd.length === 0;
-  let from = needsVisits ? null : keyText(request.key);
-  for (; needsVisits; yield) {
+  // A count of a range skips the first loop, because the second one rarely needs to visit keys.
+  let from = request.countOnly && request.rangeEnd.length > 0 ? keyText(request.key) : null;
+  for (; from === null || refs.length < wanted; yield) {
     const found: VersionRef[] = [];
     from = store.someExisting(request, { revision, atMost, from }, found);
     count += found.length;
