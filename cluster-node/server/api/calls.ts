@@ -53,6 +53,12 @@ export function explain(cause: unknown): never {
   throw new GrpcError(code, message, { cause });
 }
 
+/** Rethrows an error of a call that has already written something. "Node unavailable" becomes an unknown outcome. */
+export function failAfterWrite(error: unknown): never {
+  const cause = error instanceof GrpcError ? error.cause : null;
+  return explain(cause instanceof NodeUnavailableError ? new NodeUnavailableError(cause.reason, true) : error);
+}
+
 /**
  * etcd's Go client retries a read at its next endpoint after any `Unavailable` error, but a write only if it recognizes
  * the message, as it does this one. So this must never be the response to a write that may have been proposed.

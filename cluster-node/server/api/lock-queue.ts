@@ -14,7 +14,7 @@ import { etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { KeyRange } from '../../kv/store.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import type { Caller } from './caller.ts';
-import { explain, fail } from './calls.ts';
+import { explain, fail, failAfterWrite } from './calls.ts';
 import type { NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 
@@ -81,8 +81,10 @@ export class LockQueue {
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
-      // Nobody can repeat a call whose lease was granted here.
-      await (lease === 0n ? this.leave(place) : this.#stopWaiting(name, place)).catch(() => undefined);
+      // If the lease was granted here, a retry gets a new one and would wait behind this key. So the key is deleted,
+      // or else the client is told that the outcome is unknown.
+      if (lease === 0n) await this.leave(place).catch(() => failAfterWrite(error));
+      else await this.#stopWaiting(name, place).catch(() => undefined);
       throw error;
     }
     if (this.#range({ key }).every((one) => one.createRevision !== createRevision))

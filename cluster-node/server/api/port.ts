@@ -91,7 +91,7 @@ export interface NodePort {
   readonly leaderBallot: Ballot;
   /** This node's data is not the cluster's, or may not be, so it serves no clients. */
   readonly isShut: boolean;
-  /** So much waits for this node's disk that it accepts no more log entries. Its clients should use another node. */
+  /** This node has too many unsynced bytes to accept more log entries. Its clients should use another node. */
   readonly isDiskBacklogged: boolean;
   /**
    * null: a call may begin now. Otherwise it waits for this, a few seconds at most, while the node is compared with the

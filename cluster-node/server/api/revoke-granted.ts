@@ -10,7 +10,7 @@ import { decodeRequest, explain, fail } from './calls.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { grantorsNamed, leaseCountOf, LEASES_PER_STEP } from './inspection/grantors.ts';
 import { inTurns } from './inspection/inspection-service.ts';
-import type { NodePort } from './port.ts';
+import { type NodePort, NodeUnavailableError } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 
 /** Leases and their keys in one entry. Other clients' writes wait while it is applied. */
@@ -32,7 +32,7 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
       // That entry spares leases that were renewed just before it, and a client may renew without a pause.
       const renewed = batch.filter(exists).slice(0, MAX_SINGLE_REVOCATIONS);
       const revoke = ({ id: ID }: Lease) => proposePermitted(port, { kind: 'leaseRevoke', request: { ID } }, call);
-      await Promise.all(renewed.map(revoke)).catch(explain);
+      await Promise.all(renewed.map((lease) => revoke(lease).catch(ignoreRefusal)));
     }
     const answer: RevokedLeases = {
       revoked: batch.length - batch.filter(exists).length,
@@ -43,6 +43,11 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
     return Buffer.from(JSON.stringify(answer));
   };
   return [revokeGrantedCall.path, method];
+}
+
+/** A refusal would tell the console that this call has revoked nothing. The lease is left to the next batch instead. */
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof NodeUnavailableError) || error.mayHaveHappened) explain(error);
 }
 
 function* nextBatch(port: NodePort, { by, grantedUpTo }: RevokeGranted): Steps<Lease[]> {

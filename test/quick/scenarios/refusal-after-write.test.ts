@@ -1,0 +1,50 @@
+/** A refusal tells the client that nothing was written, which may be false for a call that makes several proposals. */
+import { expect, test, vi } from 'vitest';
+import type { Call } from '../../../cluster-node/server/api/grpc-server.ts';
+import { LockQueue } from '../../../cluster-node/server/api/lock-queue.ts';
+import { NodeUnavailableError } from '../../../cluster-node/server/api/port.ts';
+import { revokeGrantedMethod } from '../../../cluster-node/server/api/revoke-granted.ts';
+import { authorText } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
+
+const caller = { isPatient: true, user: () => undefined, author: () => '' };
+const slowDisk = new NodeUnavailableError('slowDisk', false);
+const RETRY = 'there is no connection available';
+const UNKNOWN = 'etcdserver: request timed out';
+
+test.for([
+  { lease: 0n, recovers: false, keys: 1, message: UNKNOWN },
+  { lease: 0n, recovers: true, keys: 0, message: RETRY },
+  { lease: 1n, recovers: false, keys: 1, message: RETRY },
+])('a lock is retried unless it would wait for its own key (lease $lease, recovers: $recovers)', async (row) => {
+  const port = new SingleMachinePort();
+  await port.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n } });
+  const queue = new LockQueue(port, caller);
+  const name = Buffer.from('jobs');
+  const { signal } = new AbortController();
+  const holder = await queue.enter({ name, lease: 0n }, signal);
+  const placed = Promise.withResolvers<void>();
+  const waiter = queue.enter({ name, lease: row.lease }, signal, placed.resolve);
+  await placed.promise;
+  vi.spyOn(port, 'readBarrier').mockImplementation(() => {
+    if (!row.recovers) port.failure = slowDisk;
+    return Promise.reject(slowDisk);
+  });
+  await Promise.all([expect(waiter).rejects.toThrow(row.message), queue.leave(holder)]);
+  expect(port.machine.keyCount).toBe(row.keys);
+});
+
+test("revoking a client's leases is not reported as refused once some are revoked", async () => {
+  const port = new SingleMachinePort();
+  const propose = port.propose.bind(port);
+  const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
+  for (const ID of [1n, 2n]) await propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
+  vi.spyOn(port, 'propose')
+    .mockRejectedValue(slowDisk)
+    .mockImplementationOnce((batch) => propose({ kind: 'leaseRenew', request: [2n] }).then(() => propose(batch)));
+  const [, revoke] = revokeGrantedMethod(port);
+  const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo: 2 }));
+  const response = await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as Call);
+  expect(JSON.parse((response as Buffer).toString())).toMatchObject({ revoked: 1, remaining: 1, isComplete: false });
+  expect(port.machine.leases.size).toBe(1);
+});
