@@ -255,3 +255,17 @@ test('a backlogged disk sends queued and new requests to another node, but not t
   expect(outcomes).toEqual(Array(3).fill('there is no connection available'));
   expect(running).toHaveLength(1);
 });
+
+test('a backlogged disk also sends a queued lock request to another node', async () => {
+  const { port, sharing, putLarge, reportAfter } = node();
+  for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
+  const onFailure = vi.fn();
+  sharing
+    .takeSeats({ ...countedOf('shop'), method: { name: 'Lock/Lock' } } as Call['counted'], SMALL.length)
+    .catch(onFailure);
+  await reportAfter(500);
+  expect(onFailure).not.toHaveBeenCalled();
+  port.isDiskBacklogged = true;
+  await reportAfter(500);
+  expect(onFailure.mock.calls).toMatchObject([[{ message: 'there is no connection available' }]]);
+});

@@ -132,7 +132,13 @@ export class FairSharing {
     const lane = this.#lanes[counted.method.name === 'Election/Leader' ? 'reads' : 'writes'];
     let release: Release | null = lane.enter(bytes, nowMs())
       ? () => lane.leave(bytes)
-      : await new Promise<Release>((start) => lane.submit({ who: counted.who, bytes, start }));
+      : await new Promise<Release>((start, reject) => {
+          const expires = () => {
+            if (this.#port.isDiskBacklogged) reject(tryAnotherNode());
+            return this.#port.isDiskBacklogged;
+          };
+          lane.submit({ who: counted.who, bytes, start, expires });
+        });
     return () => {
       release?.(true);
       release = null;
