@@ -45,11 +45,17 @@ export function isInjected(
   return seenBy.length > 0 && kind !== 'expired' && members.every((member) => hasClientFault(member, status));
 }
 
+/** Whether probes connect, and fail only at nodes whose disk hangs. */
+function isDueToDisks({ kind, memberSlots }: ClientsView['findings'][number], { members }: ClusterStatus): boolean {
+  const failing = members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
+  return kind === 'unanswered' && failing.every(({ isDiskHanging }) => isDiskHanging);
+}
+
 export function remediesForClients({ findings }: ClientsView, status: ClusterStatus): Remedy[] {
   const cluster = status.cluster.name;
   const runbooks = [...new Set(findings.map(runbookFor))].map((runbook): Remedy => ({ kind: 'readRunbook', runbook }));
   const mayBeMeant = findings.some(
-    (one) => one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status),
+    (one) => one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status) && !isDueToDisks(one, status),
   );
   return mayBeMeant ? [...runbooks, { kind: 'unwatchPorts', cluster }] : runbooks;
 }

@@ -131,3 +131,14 @@ it('does not blame a firewall for a node that is cut off while it stalls', () =>
   expect(step(5)).toContain('firewalls');
   expect(step(600)).toContain('CPU and memory of host-3');
 });
+
+it.each([
+  ['unanswered', ['readRunbook']],
+  ['dropped', ['readRunbook', 'unwatchPorts']],
+] as const)('advises on probes that are %s at a node with a hanging disk', (state, remedies) => {
+  const status = clusterStatusOf({
+    ...observedExample({ voters: 3, change: { 2: { isDiskHanging: true } } }),
+    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : 'ok' })),
+  });
+  expect(remediesForClients(clientsOf(status), status).map(({ kind }) => kind)).toEqual(remedies);
+});

@@ -143,6 +143,14 @@ test('probes without an answer blame the port only if they do not wait in the no
   expect(named()).toEqual(['clientPortBlocked 2']);
 });
 
+test('a stalled disk explains refused probes, but not dropped connections', () => {
+  suffer([2], { pendingRequests: 0, longestSyncMs: 8000, failedWrites: 20 });
+  hear(2, probed('unanswered'));
+  expect(named()).toEqual(['slowDisk 2']);
+  hear(2, probed('dropped'));
+  expect(named()).toEqual(['clientPortBlocked 2', 'slowDisk 2']);
+});
+
 test('ports that only the console could not reach blame no host, and are not told twice', () => {
   const isRuledOut = () => explain(facts).ruledOut.some(({ cause }) => cause === 'clientPortBlocked');
   const broken = (from: number, to: number) =>

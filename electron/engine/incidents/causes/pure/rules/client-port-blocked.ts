@@ -1,5 +1,6 @@
 /** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
 import { isBroken, type PathState } from '../../../../../../cluster-node/shared/contract/clients/probes.ts';
+import { LONG_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
@@ -167,6 +168,8 @@ function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, 
   // A call that has arrived and waits is a matter of the quorum or the disk.
   const own = during(node.samples, lately);
   const isIdle = own.every(({ hasQuorum }) => hasQuorum) && own.some(({ pendingRequests }) => pendingRequests === 0);
-  if (probe.state === 'unanswered' && !isIdle) return false;
+  // A node whose disk is far behind refuses the call at once, so nothing waits.
+  const isDiskSlow = own.some(({ longestSyncMs }) => (longestSyncMs ?? 0) >= LONG_SYNC_MS);
+  if (probe.state === 'unanswered' && (!isIdle || isDiskSlow)) return false;
   return !wasAway(node, lately) && links.every((link) => (link?.silentMs ?? 0) < 2 * electionTimeoutMs);
 }
