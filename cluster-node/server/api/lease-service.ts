@@ -141,6 +141,8 @@ const RENEWAL_BYTES = 512;
 const MAX_RENEWAL_DELAY_MS = 500;
 /** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
 const MAX_DELAYED_PER_LEASE = 16;
+/** The responses to dropped renewals of lost leases, per delayed renewal. Clients repeat the unanswered ones. */
+const MAX_REPORTED_AS_LOST = 1024;
 /** Approximate memory of a lease ID in a list. */
 const ID_BYTES = 32;
 /** Time for the stream's other renewals to arrive and be forwarded before its client is sent to another node. */
@@ -225,19 +227,28 @@ class KeepAliveStream implements Conversation {
     if (dropped.length === 0 || !speaker.isOpen) return renewal;
     // This node has now applied every grant that preceded the dropped renewals.
     speaker.room.give(dropped.length * ID_BYTES);
-    for (const id of new Set(dropped.filter((one) => port.machine.leases.get(one) !== undefined))) this.#renew(id);
+    let reported = 0;
+    for (const id of new Set(dropped)) {
+      if (port.machine.leases.get(id) !== undefined) this.#renew(id);
+      else if (reported++ < MAX_REPORTED_AS_LOST) this.#respond(id, { seconds: 0, revision: renewal.revision });
+    }
     return renewal;
   }
 
-  #answer(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
-    const { port, speaker, headers } = this.#parts;
+  #answer(ID: bigint, result: { seconds: number; revision: bigint }): void {
+    const { speaker } = this.#parts;
     if (!speaker.isOpen) return;
     speaker.room.give(RENEWAL_BYTES);
     this.#underWay -= 1;
     speaker.counted.answered(null);
+    this.#respond(ID, result);
+    if (this.#hasEnded && this.#underWay === 0) speaker.end();
+  }
+
+  #respond(ID: bigint, { seconds, revision }: { seconds: number; revision: bigint }): void {
+    const { port, speaker, headers } = this.#parts;
     if (seconds === 0) port.meter.onConflict({ ...speaker.counted.who.client, kind: 'lostLease' });
     speaker.say(encodeMessage(pb.LeaseKeepAliveResponse, { header: headers.at(revision), ID, TTL: BigInt(seconds) }));
-    if (this.#hasEnded && this.#underWay === 0) speaker.end();
   }
 }
 

@@ -57,8 +57,8 @@ test.each([
 );
 
 test.each([
-  { isOverLimit: false, expected: 2049 },
-  { isOverLimit: true, expected: 16 },
+  { isOverLimit: false, expected: 2049 + 1024 },
+  { isOverLimit: true, expected: 16 + 1024 },
 ])('a flood of unknown lease IDs is paced, and spares leases that exist: %j', async ({ isOverLimit, expected }) => {
   const pace = new RenewalPace();
   const { port, responses, grant, renew, answered } = openStream(isOverLimit, (_, ID) => pace.next('registry', ID, 0));
@@ -70,6 +70,13 @@ test.each([
   await answered();
   expect(new Set(responses.filter(({ TTL }) => TTL > 0n).map(({ ID }) => ID))).toEqual(new Set([1n, 2n]));
   expect(responses).toHaveLength(expected + 2);
+});
+
+test('a limited client learns of a thousand lost leases from one round of renewals', async () => {
+  const { responses, renew, answered } = openStream(true);
+  for (let ID = 1n; ID <= 1000n; ID++) renew(ID);
+  await answered();
+  expect(new Set(responses.filter(({ TTL }) => TTL === 0n).map(({ ID }) => ID)).size).toBe(1000);
 });
 
 test.each([
