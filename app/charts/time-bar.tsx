@@ -55,10 +55,10 @@ export const TimeBar = memo(function TimeBar(props: {
     go(
       inquiry === null ? { kind: 'latest', lengthMs } : fixedChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
     );
-  const move = (to: (shown: Period) => PeriodChoice) => () => {
-    const shown = latest.current;
-    if (shown !== null) go(to(shown));
-  };
+  const chosen = (): Period =>
+    choice.kind === 'fixed' ? choice : { fromUnixMs: now() - choice.lengthMs, toUnixMs: now() };
+  // There is no recording until the charts have loaded.
+  const move = (to: (shown: Period) => PeriodChoice) => () => go(to(latest.current ?? chosen()));
   const zoom = (factor: number) =>
     move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
   return (

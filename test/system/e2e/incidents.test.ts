@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readBundle } from '../../../electron/contract/bundle.ts';
 import type { Incident, Note } from '../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
@@ -133,6 +133,22 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const { incidents } = under.client;
     const news = async () => (await incidents.takeNews()).filter(({ incidentId }) => incidentId === outage.incidentId);
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
+  });
+
+  it('can be zoomed before its charts have loaded', async () => {
+    const early = await ConsoleInBrowser.open(browser, under!);
+    onTestFinished(() => early.close());
+    const { page } = early;
+    await page.getByRole('link', { name: 'Incidents', exact: true }).click();
+    const row = early.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
+    await row.waitFor();
+    await page.evaluate(`new MutationObserver((_, observer) => {
+      const button = document.querySelector('#period-charts [aria-label="Zoom in"]');
+      if (button) observer.disconnect();
+      button?.click();
+    }).observe(document.body, { childList: true, subtree: true })`);
+    await row.getByRole('link').click();
+    await early.shown(page.locator('body'), /Explain the shown period/);
   });
 
   it('is explained on a page that keeps its period and moment on the way to a host, the log and back', async () => {
