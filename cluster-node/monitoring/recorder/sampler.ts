@@ -7,12 +7,21 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 import { LONG_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { Circumstances } from './circumstances.ts';
 import type { NewEvent, Recorder } from './recorder.ts';
-import type { Tally } from './tally.ts';
+import type { Tally, UnavailableReason } from './tally.ts';
 
 const SAMPLE_MS = 1000;
 const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event in this time. The samples have the rest. */
 const REPEAT_MS = 10_000;
+
+const FAILURE_TEXTS: Readonly<Record<UnavailableReason, string>> = {
+  busy: 'it had too many requests',
+  slowDisk: 'its disk was stalled or too slow',
+  noSpace: 'its quota, memory or disk was full',
+  noLeader: 'it had no leader',
+  timeout: 'the request timed out',
+  stopping: 'it was stopping or out of service',
+};
 
 export interface SamplerParts {
   readonly recorder: Recorder;
@@ -129,7 +138,7 @@ export class RecorderSampler {
   }
 }
 
-function* overLimits(measured: Measurement, failure: string): Generator<NewEvent> {
+function* overLimits(measured: Measurement, failure: UnavailableReason | null): Generator<NewEvent> {
   const { failedWrites, spanMs, cpuRunMs, cpuWaitMs } = measured;
   const syncMs = Math.round(measured.longestSyncMs ?? 0);
   const pauseMs = measured.longestPauseMs ?? 0;
@@ -142,6 +151,9 @@ function* overLimits(measured: Measurement, failure: string): Generator<NewEvent
         : `; of ${Math.round(spanMs)} ms it ran for ${cpuRunMs} ms and waited ${cpuWaitMs} ms for a CPU`;
     yield { kind: 'loopPaused', ms: pauseMs, text: `stalled for up to ${pauseMs} ms${cpu}` };
   }
-  if (failedWrites)
-    yield { kind: 'writesFailed', text: `refused or gave up on ${failedWrites} of its clients' writes (${failure})` };
+  if (failedWrites && failure)
+    yield {
+      kind: 'writesFailed',
+      text: `refused or gave up on ${failedWrites} of its clients' writes, most recently because ${FAILURE_TEXTS[failure]}`,
+    };
 }

@@ -16,6 +16,8 @@ const STANDSTILL_MS = 1000;
 const noCounts = () => ({ reads: 0, failedWrites: 0, requestBytes: 0, longestSyncMs: 0, lateMs: 0, longestPauseMs: 0 });
 const noPeerCounts = () => ({ silentMs: 0, heartbeats: 0, lostHeartbeats: 0 });
 
+export type UnavailableReason = 'busy' | 'slowDisk' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
+
 interface PeerTally {
   heardAtMs: number;
   last: Pick<Heartbeat, 'sequence' | 'health'> | null;
@@ -25,7 +27,7 @@ interface PeerTally {
 export class Tally {
   counts = noCounts();
   /** Why the last write failed. */
-  failure = '';
+  failure: UnavailableReason | null = null;
   /** Since the start. */
   failedProposals = 0;
   readonly clients = new ClientMeter();
@@ -36,7 +38,7 @@ export class Tally {
   #tickedAtMs: number | null = null;
   #standstill: { readonly fromMs: number; readonly toMs: number } | null = null;
 
-  onWriteFailed(reason: string): void {
+  onWriteFailed(reason: UnavailableReason): void {
     this.counts.failedWrites += 1;
     this.failedProposals += 1;
     this.failure = reason;

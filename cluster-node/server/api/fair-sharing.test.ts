@@ -25,7 +25,7 @@ function node() {
     });
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
-  const port = { status: () => status, propose, isDiskBacklogged: false };
+  const port = { status: () => status, propose, isDiskBacklogged: false, onWriteFailed: vi.fn() };
   const sharing = new FairSharing(port as unknown as NodePort, () => {});
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
@@ -253,6 +253,7 @@ test('a backlogged disk sends queued and new requests to another node, but not t
   putLarge('quiet');
   await vi.advanceTimersByTimeAsync(0);
   expect(outcomes).toEqual(Array(3).fill('there is no connection available'));
+  expect(port.onWriteFailed.mock.calls.flat()).toEqual(Array(3).fill('slowDisk'));
   expect(running).toHaveLength(1);
 });
 
@@ -268,4 +269,17 @@ test('a backlogged disk also sends a queued lock request to another node', async
   port.isDiskBacklogged = true;
   await reportAfter(500);
   expect(onFailure.mock.calls).toMatchObject([[{ message: 'there is no connection available' }]]);
+  expect(port.onWriteFailed).toHaveBeenCalledTimes(3);
+});
+
+test.each([
+  [1, 'timeout'],
+  [0, 'noLeader'],
+])('a write that expires in the queue counts as failed (leader: %i)', async (believedLeader, reason) => {
+  const { port, status, putLarge, reportAfter } = node();
+  putLarge('shop');
+  putLarge('shop', 1000);
+  status.believedLeader = believedLeader;
+  await reportAfter(1000);
+  expect(port.onWriteFailed.mock.calls).toEqual([[reason]]);
 });

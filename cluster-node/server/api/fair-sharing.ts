@@ -134,8 +134,10 @@ export class FairSharing {
       ? () => lane.leave(bytes)
       : await new Promise<Release>((start, reject) => {
           const expires = () => {
-            if (this.#port.isDiskBacklogged) reject(tryAnotherNode());
-            return this.#port.isDiskBacklogged;
+            if (!this.#port.isDiskBacklogged) return false;
+            if (lane === this.#lanes.writes) this.#port.onWriteFailed('slowDisk');
+            reject(tryAnotherNode());
+            return true;
           };
           lane.submit({ who: counted.who, bytes, start, expires });
         });
@@ -197,10 +199,11 @@ export class FairSharing {
   }
 
   #unary(path: string, method: UnaryMethod): UnaryMethod {
-    const lane = this.#lanes[WRITES.test(path) ? 'writes' : 'reads'];
+    const isWrite = WRITES.test(path);
+    const lane = this.#lanes[isWrite ? 'writes' : 'reads'];
     const holdsSeat = HOLDS_SEAT.test(path);
     const isGrant = path.endsWith('/LeaseGrant');
-    const lacksLeader = () => lane === this.#lanes.writes && this.#isStillLeaderless();
+    const lacksLeader = () => isWrite && this.#isStillLeaderless();
     const run = (request: Uint8Array, call: Call, release: Release) => {
       let answer: Answer | Promise<Answer> | undefined;
       try {
@@ -226,7 +229,7 @@ export class FairSharing {
       this.#note(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
-      return queued(lane, { call, bytes, lacksLeader, port: this.#port }, (rest, release) =>
+      return queued(lane, { call, bytes, isWrite, lacksLeader, port: this.#port }, (rest, release) =>
         run(request, rest, release),
       );
     };
@@ -269,8 +272,9 @@ export class FairSharing {
 interface QueuedCall {
   readonly call: Call;
   readonly bytes: number;
+  readonly isWrite: boolean;
   readonly lacksLeader: () => boolean;
-  readonly port: Pick<NodePort, 'isDiskBacklogged'>;
+  readonly port: Pick<NodePort, 'isDiskBacklogged' | 'onWriteFailed'>;
 }
 
 /**
@@ -280,7 +284,7 @@ interface QueuedCall {
  */
 function queued(
   lane: RequestLane,
-  { call, bytes, lacksLeader, port }: QueuedCall,
+  { call, bytes, isWrite, lacksLeader, port }: QueuedCall,
   run: (call: Call, release: Release) => Answer | Promise<Answer>,
 ): Promise<Answer> {
   const queuedAtMs = nowMs();
@@ -288,6 +292,7 @@ function queued(
     const leftMs = () => call.timeoutMs - (nowMs() - queuedAtMs);
     const skipsQueue = () => {
       if (port.isDiskBacklogged) {
+        if (isWrite) port.onWriteFailed('slowDisk');
         reject(tryAnotherNode());
         return true;
       }
@@ -297,8 +302,12 @@ function queued(
     };
     const expires = (latencyMs: number) => {
       const neededMs = Math.min(MIN_TIME_LEFT_MS + 2 * latencyMs, call.timeoutMs / 2);
-      if (call.counted.counts && leftMs() >= neededMs) return skipsQueue();
-      const { code, message } = lacksLeader() ? etcdErrors.noLeader : etcdErrors.timeout;
+      const isLate = leftMs() < neededMs;
+      if (call.counted.counts && !isLate) return skipsQueue();
+      const reason = lacksLeader() ? 'noLeader' : 'timeout';
+      // A write that its client has cancelled in time has not failed.
+      if (isWrite && isLate) port.onWriteFailed(reason);
+      const { code, message } = etcdErrors[reason];
       reject(new GrpcError(code, message));
       return true;
     };

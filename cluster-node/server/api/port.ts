@@ -14,10 +14,11 @@ import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { Watches } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
+import type { UnavailableReason } from '../../monitoring/recorder/tally.ts';
 
 export class NodeUnavailableError extends Error {
   override readonly name = 'NodeUnavailableError';
-  readonly reason: 'busy' | 'slowDisk' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
+  readonly reason: UnavailableReason;
   /** False when the operation was certainly not proposed; true when it may still be applied. */
   readonly mayHaveHappened: boolean;
   constructor(reason: NodeUnavailableError['reason'], mayHaveHappened: boolean) {
@@ -124,4 +125,6 @@ export interface NodePort {
   readonly meter: ClientMeter;
   /** Counts an acknowledged write or an answered read of keys. */
   observe(kind: 'write' | 'read', latencyMs: number): void;
+  /** Counts a write that failed before it reached `propose`, which counts its own failures. */
+  onWriteFailed(reason: UnavailableReason): void;
 }

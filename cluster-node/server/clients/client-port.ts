@@ -243,7 +243,7 @@ export class ClientPort implements NodePort {
     return this.readBarrier(timeoutMs, by).then(
       () => this.#propose(operation, Math.max(0, deadlineMs - performance.now()), by),
       (error: NodeUnavailableError) => {
-        this.#parts.meters.tally.onWriteFailed(error.reason);
+        this.onWriteFailed(error.reason);
         throw error;
       },
     );
@@ -253,7 +253,7 @@ export class ClientPort implements NodePort {
     const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal(operation.kind === 'leaseRenew') ?? this.#refusalOfChange(operation);
     if (refusal) {
-      meters.tally.onWriteFailed(refusal.reason);
+      this.onWriteFailed(refusal.reason);
       return Promise.reject(refusal);
     }
     const { sequence, acknowledgedBelow } = pending.next();
@@ -333,6 +333,10 @@ export class ClientPort implements NodePort {
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
     this.#parts.meters.observe(kind, latencyMs);
+  }
+
+  onWriteFailed(reason: NodeUnavailableError['reason']): void {
+    this.#parts.meters.tally.onWriteFailed(reason);
   }
 
   requestId(sequence: number): RequestId {

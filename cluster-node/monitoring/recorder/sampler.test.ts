@@ -1,0 +1,19 @@
+import { expect, test, vi } from 'vitest';
+import { RecorderSampler, type SamplerParts } from './sampler.ts';
+import { Tally } from './tally.ts';
+
+test('records how many writes failed, and the last reason in words', () => {
+  const tally = new Tally();
+  const recorder = { event: vi.fn(), sample: vi.fn(), traffic: vi.fn(), host: { take: () => ({}) } };
+  const look = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });
+  const parts = { recorder, tally, look, alarms: { list: () => [] }, logger: { warn: () => {} }, self: 1 };
+  const sampler = new RecorderSampler(parts as unknown as SamplerParts);
+  sampler.onTick(0);
+  tally.onWriteFailed('timeout');
+  tally.onWriteFailed('slowDisk');
+  sampler.onTick(1000);
+  expect(recorder.event).toHaveBeenCalledWith({
+    kind: 'writesFailed',
+    text: "refused or gave up on 2 of its clients' writes, most recently because its disk was stalled or too slow",
+  });
+});
