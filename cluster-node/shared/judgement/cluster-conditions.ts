@@ -9,6 +9,7 @@ import { listed } from '../contract/common/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
+import { isDueToDisks } from './disk-waits.ts';
 import { describeLimit } from '../contract/clients/client-limits.ts';
 import { formatHeld } from '../contract/clients/holdings.ts';
 import { limitsIn } from '../contract/clients/serving.ts';
@@ -169,7 +170,7 @@ export const warnings = {
   clientsFail: {
     rule: (now) =>
       now.clients.findings
-        .filter((finding) => !isExplained(finding, now))
+        .filter((finding) => !isExplained(finding, now) && !isDueToDisks(finding, now))
         .map((ofClients) => ({ ...quoted(clientReason(ofClients, nameIn(now))), ofClients })),
     health: 'warn',
     says: ['is failing client requests', 'failed client requests'],

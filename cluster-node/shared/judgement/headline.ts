@@ -1,5 +1,6 @@
 /** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
 import { listed } from '../contract/common/wording.ts';
+import { isDueToDisks } from './disk-waits.ts';
 import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
 
 /** More nodes are counted. */
@@ -49,9 +50,13 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
     (one) => one.health === 'warn' && one.condition !== 'changeUnfinished' && !isOfChange(one, situation),
   );
   const works = new Set([...quorum.working, ...quorum.vouchedFor]);
+  const [failure] = clients.findings;
+  const waitingForDisk = failure && isDueToDisks(failure, situation) ? failure.memberSlots : [];
   const isMain = ({ condition, node, ofClients }: Finding) => {
     if (quorum.hasQuorum === false) return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
-    const explains = conditions[condition].explains?.some((kind) => kind === clients.findings[0]?.kind);
+    const isOfDisk = condition === 'diskHangs' || condition === 'diskSlow';
+    if (isOfDisk && node && waitingForDisk.includes(node.memberSlot)) return true;
+    const explains = conditions[condition].explains?.some((kind) => kind === failure?.kind);
     return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
   };
   const main = causes.find(isMain);

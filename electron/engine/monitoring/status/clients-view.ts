@@ -3,6 +3,7 @@ import { type ClientsView, clientStates } from '../../../../cluster-node/shared/
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { pathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/shared/judgement/client-words.ts';
+import { isDueToDisks } from '../../../../cluster-node/shared/judgement/disk-waits.ts';
 import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type ClusterStatus, namesIn } from './cluster-status.ts';
@@ -45,17 +46,13 @@ export function isInjected(
   return seenBy.length > 0 && kind !== 'expired' && members.every((member) => hasClientFault(member, status));
 }
 
-/** Whether probes connect, and fail only at nodes whose disk hangs. */
-function isDueToDisks({ kind, memberSlots }: ClientsView['findings'][number], { members }: ClusterStatus): boolean {
-  const failing = members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
-  return kind === 'unanswered' && failing.every(({ isDiskHanging }) => isDiskHanging);
-}
-
 export function remediesForClients({ findings }: ClientsView, status: ClusterStatus): Remedy[] {
   const cluster = status.cluster.name;
+  const { situation } = verdictOf(status);
   const runbooks = [...new Set(findings.map(runbookFor))].map((runbook): Remedy => ({ kind: 'readRunbook', runbook }));
   const mayBeMeant = findings.some(
-    (one) => one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status) && !isDueToDisks(one, status),
+    (one) =>
+      one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status) && !isDueToDisks(one, situation),
   );
   return mayBeMeant ? [...runbooks, { kind: 'unwatchPorts', cluster }] : runbooks;
 }

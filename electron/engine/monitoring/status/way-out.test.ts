@@ -58,6 +58,16 @@ it.each([
   expect(wayOut?.nextStep).toMatch(nextStep);
 });
 
+it.each([
+  [2, /^Check the disk of host-2/, true],
+  [3, /failing clients/, false],
+])("while node-2's disk hangs, unanswered reads at node-%i lead to the advice %s", (memberSlot, nextStep, isCause) => {
+  const consoleProbes = [{ memberSlot, state: 'unanswered' } as const];
+  const { wayOut, health } = viewOf([{}, { isDiskHanging: true }, {}], { consoleProbes });
+  expect(wayOut?.nextStep).toMatch(nextStep);
+  expect(health.headline?.includes('node-2 has a hanging disk')).toBe(isCause);
+});
+
 it.each<[string, Change]>([
   ['pauses', { sample: { eventLoopLagMs: 790 } }],
   ['is frozen', { ...frozen, isHeard: true }],
