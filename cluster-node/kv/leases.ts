@@ -41,6 +41,8 @@ export interface HeldLease extends Lease {
   reckoning: Reckoning | null;
   readonly keys: Set<KeyText>;
   keyBytes: number;
+  /** No key was added after this revision. It may be higher after loading a snapshot, so no entry may depend on it. */
+  attachedUpTo: number;
 }
 
 /** Heap bytes of a lease, and of an attached key besides its own bytes (measured, Node 24). */
@@ -85,7 +87,17 @@ export class Leases {
   grant({ id, ttl, renewedAt }: Lease, author: AuthorText | null = null): void {
     const grantor = this.#charge(author, LEASE_BYTES);
     const grantedAt = author === null ? 0 : renewedAt;
-    this.#leases.set(id, { id, ttl, renewedAt, grantor, grantedAt, reckoning: null, keys: new Set(), keyBytes: 0 });
+    this.#leases.set(id, {
+      id,
+      ttl,
+      renewedAt,
+      grantor,
+      grantedAt,
+      reckoning: null,
+      keys: new Set(),
+      keyBytes: 0,
+      attachedUpTo: 0,
+    });
     this.checksum ^= checksumOf(id, ttl);
   }
 
@@ -126,11 +138,13 @@ export class Leases {
     return [...(this.#leases.get(id)?.keys ?? [])].sort();
   }
 
-  attach(id: bigint, key: KeyText): void {
+  /** `revision` is 0 if the key was only rewritten with the same lease. */
+  attach(id: bigint, key: KeyText, revision = 0): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new Error(`a key hangs on lease ${id}, which is not there`);
     if (lease.keys.has(key)) return;
     lease.keys.add(key);
+    lease.attachedUpTo = Math.max(lease.attachedUpTo, revision);
     lease.keyBytes += key.length;
     lease.grantor.bytes += KEY_OVERHEAD_BYTES + key.length;
     this.#keyBytes += KEY_OVERHEAD_BYTES + key.length;

@@ -323,7 +323,7 @@ export class Store {
     else {
       this.#keys.set(keyText(version.key), ref);
       if (isPair) this.#liveKeys++;
-      if (version.lease !== 0n) this.leases.attach(version.lease, keyText(version.key));
+      if (version.lease !== 0n) this.leases.attach(version.lease, keyText(version.key), revision);
       this.#liveBytes += this.#liveBytesOf(ref);
     }
     return ref;
@@ -343,8 +343,12 @@ export class Store {
     const wasLive = previous !== NO_VERSION && !versions.isDeletion(previous);
     versions.setPrevious(ref, previous);
     if (isPair && wasLive) versions.continueLife(ref, previous);
-    if (wasLive && versions.hasLease(previous)) this.leases.detach(versions.lease(previous), text);
-    if (versions.hasLease(ref)) this.leases.attach(versions.lease(ref), text);
+    const previousLease = wasLive && versions.hasLease(previous) ? versions.lease(previous) : null;
+    if (previousLease !== null) this.leases.detach(previousLease, text);
+    if (versions.hasLease(ref)) {
+      const lease = versions.lease(ref);
+      this.leases.attach(lease, text, lease === previousLease ? 0 : versions.revision(ref));
+    }
     this.#liveKeys += Number(isPair) - Number(wasLive);
     this.#liveBytes += this.#liveBytesOf(ref) - (wasLive ? this.#liveBytesOf(previous) : 0);
     this.#storedBytes += VERSION_OVERHEAD_BYTES + versions.keyBytes(ref) + versions.valueBytes(ref);

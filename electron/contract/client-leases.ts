@@ -1,5 +1,6 @@
 /** Revokes all leases that one client has granted. */
 import * as z from 'zod';
+import { revokeGrantedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
 import { grantorFilterSchema, inspections } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { call } from './call.ts';
 import { changeSchema } from './kv.ts';
@@ -11,8 +12,8 @@ const count = z.number().int().min(0);
 const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema });
 export type RevocationQuestion = z.infer<typeof questionSchema>;
 
-/** The consent. Leases that are granted after the slot `grantedUpTo` stay. */
-const planSchema = grantorFilterSchema.extend({ grantedUpTo: count, total: count });
+/** The consent: what the preview covered. */
+const planSchema = revokeGrantedCall.request;
 
 const revocationPreviewSchema = previewSchema.extend({
   plan: planSchema,
@@ -36,7 +37,7 @@ export type RevocationStep = z.infer<typeof stepSchema>;
 
 export const clientLeaseCalls = {
   previewRevokeBy: call.input(questionSchema).output(revocationPreviewSchema),
-  /** Revokes one batch. It is safe to repeat. */
+  /** Revokes one batch. It is safe to repeat. The last step fails with `consentOutdated` if previewed leases had to stay. */
   revokeBy: call.input(stepSchema).output(progressSchema),
 };
 

@@ -18,8 +18,12 @@ export async function revokeBy(
   if (plan.total === 0)
     throw new CommandFailure({
       kind: 'notFound',
-      message: [`No lease granted by "${by}" was found.`, ...warnings].join(' '),
-      nextStep: 'Specify the exact user, certificate name or address. To see who granted each lease: synod lease list',
+      message: [
+        `No lease granted by "${by}" was found. Its leases may have expired or been revoked. Nothing was changed.`,
+        ...warnings,
+      ].join(' '),
+      nextStep:
+        'If you expected leases, check the user, certificate name or address. To see who granted each lease: synod lease list',
     });
   await agreeToPreview(given, preview, { more: keys.map((key) => `     deletes: ${key}`) });
   const state = { lines: [] as string[], isStopped: false };

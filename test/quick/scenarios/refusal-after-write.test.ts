@@ -41,10 +41,12 @@ test("revoking a client's leases is not reported as refused once some are revoke
   for (const ID of [1n, 2n]) await propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
   vi.spyOn(port, 'propose')
     .mockRejectedValue(slowDisk)
-    .mockImplementationOnce((batch) => propose({ kind: 'leaseRenew', request: [2n] }).then(() => propose(batch)));
+    .mockImplementationOnce((...batch) => propose({ kind: 'leaseRenew', request: [2n] }).then(() => propose(...batch)));
   const [, revoke] = revokeGrantedMethod(port);
-  const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo: 2 }));
+  const request = Buffer.from(
+    JSON.stringify({ by: 'batch', generation: 1, grantedUpTo: 2, attachedUpTo: 1, total: 2 }),
+  );
   const response = await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as Call);
-  expect(JSON.parse((response as Buffer).toString())).toMatchObject({ revoked: 1, remaining: 1, isComplete: false });
-  expect(port.machine.leases.size).toBe(1);
+  expect(JSON.parse((response as Buffer).toString())).toMatchObject({ revoked: 2, remaining: 0, isComplete: false });
+  expect(port.machine.leases.size).toBe(0);
 });

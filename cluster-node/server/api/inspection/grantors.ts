@@ -7,6 +7,7 @@ import {
 } from '../../../shared/contract/clients/inspection.ts';
 import { authorIn, authorName, type AuthorText } from '../../../shared/contract/clients/stamp.ts';
 import type { Steps } from '../../../kv/steps.ts';
+import type { NodePort } from '../port.ts';
 import type { Port } from './keys.ts';
 import { lockEndsOf } from './leases.ts';
 
@@ -30,10 +31,11 @@ export const leaseCountOf = ({ machine }: Port, author: AuthorText | null): numb
   machine.leases.grantors.get(author)?.count ?? 0;
 
 export function* grantedLeases(
-  port: Port,
+  port: Port & Pick<NodePort, 'generation'>,
   { by }: InspectionRequest<'GrantedLeases'>,
 ): Steps<InspectionAnswer<'GrantedLeases'>> {
-  const grantedUpTo = port.machine.appliedUpTo;
+  const { appliedUpTo: grantedUpTo, revision: attachedUpTo } = port.machine;
+  const { generation } = port;
   const names = grantorsNamed(port, by);
   const counts = new Map<string, number>();
   const sum = { keyCount: 0, keys: [] as string[], lockKeys: 0, renewed: 0 };
@@ -51,5 +53,5 @@ export function* grantedLeases(
     }
   }
   const grantors = Array.from(counts, ([name, leases]) => ({ name, leases })).sort((a, b) => b.leases - a.leases);
-  return { grantedUpTo, grantors, ...sum, unattributed: leaseCountOf(port, null) };
+  return { generation, grantedUpTo, attachedUpTo, grantors, ...sum, unattributed: leaseCountOf(port, null) };
 }

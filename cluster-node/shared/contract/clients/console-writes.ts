@@ -15,13 +15,25 @@ export const writeUnchangedCall = {
 } as const;
 export type WrittenKeys = z.infer<typeof writeUnchangedCall.answer>;
 
-/** Revokes a bounded number of a client's leases. */
+/** Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it. */
 export const revokeGrantedCall = {
   path: '/synod.Console/RevokeGranted',
-  request: grantorFilterSchema.extend({ grantedUpTo: count }),
+  request: grantorFilterSchema.extend({
+    generation: count,
+    /** Leases that were granted after this slot stay. */
+    grantedUpTo: count,
+    /** Leases that gained a key after this revision stay. */
+    attachedUpTo: count,
+    /** The most leases that may match. */
+    total: count,
+  }),
   answer: z.object({
     revoked: count,
     isComplete: z.boolean(),
+    /** Nothing was revoked, because the generation differs or more than `total` leases match. */
+    isOutdated: z.boolean(),
+    /** Leases that stay because they gained a key. */
+    spared: count,
     /** The client's leases that still exist, including those granted after `grantedUpTo`. */
     remaining: count,
     /** Leases whose grantor this node does not know. */

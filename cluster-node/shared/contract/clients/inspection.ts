@@ -223,6 +223,9 @@ export const inspections = {
     request: reading.extend(grantorFilterSchema.shape),
     answer: z.object({
       grantedUpTo: count,
+      /** The revision at that slot. */
+      attachedUpTo: count,
+      generation: count,
       /** Every client that matches, by its number of leases, descending. */
       grantors: z.array(z.object({ name: z.string(), leases: count })),
       keyCount: count,

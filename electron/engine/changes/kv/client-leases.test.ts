@@ -1,6 +1,7 @@
 import { createRouterClient } from '@orpc/server';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/server/api/port.ts';
+import { authorText } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { keyHistory } from '../../../../test/fixtures/key-history.ts';
 import { type RevocationPreview, runRevocation } from '../../../contract/client-leases.ts';
 import { leaseHandlers } from './kv-calls.ts';
@@ -56,6 +57,46 @@ it('revokes a lease that is renewed before every entry', async () => {
   node.propose = (...call) => propose({ kind: 'leaseRenew', request: [1n] }).then(() => propose(...call));
   expect(await revoke(await preview('api'), () => false)).toMatchObject({ revoked: 2 });
   expect(left()).toEqual([-1n]);
+});
+
+it.each(['after the preview', 'just before the entry'])('deletes no key that is attached %s', async (when) => {
+  const { node, as, put, preview, revoke, left, content, audit } = await leaking(4);
+  put('heartbeat', 'old', 1n);
+  put('moved', 'v');
+  const shown = await preview('api');
+  const interfere = () => {
+    const other = as('shop');
+    put('heartbeat', 'new', 1n);
+    other.put('added', 'v', 2n);
+    other.put('moved', 'v', 3n);
+    other.revoke(4n);
+    other.grant(4n);
+    other.put('reused', 'v', 4n);
+  };
+  if (when === 'after the preview') interfere();
+  else
+    vi.spyOn(node, 'propose').mockImplementationOnce((...call) => {
+      interfere();
+      return node.propose(...call);
+    });
+  await expect(revoke(shown)).rejects.toThrow('Revoked 1 of 4 leases. Kept 2 leases to which keys were attached');
+  expect(content()).toEqual({ added: 'v@2', moved: 'v@3', reused: 'v@4' });
+  expect(audit.at(-1)).toMatchObject({ result: 'failed', outcome: expect.stringContaining('Kept 2 leases') });
+  await revoke(await preview('api'));
+  expect(left()).toEqual([-1n, 4n]);
+});
+
+it.each(['a restore', 'learning a grantor'])('needs a new preview after %s', async (change) => {
+  const { node, grant, preview, revoke, left } = await leaking(1);
+  node.recordChanges = false;
+  grant(2n);
+  const shown = await preview('api');
+  const { leases, appliedUpTo } = node.machine;
+  const author = authorText({ address: '10.0.0.7', certificate: null, user: 'api' });
+  if (change === 'a restore') Object.assign(node, { generation: 2 });
+  else leases.attribute(2n, { author, grantedAt: appliedUpTo, existedAt: appliedUpTo });
+  await expect(revoke(shown)).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
+  expect(left()).toEqual([-1n, 1n, 2n]);
 });
 
 it('works while the cluster refuses writes for lack of space', async () => {

@@ -7,9 +7,10 @@ import type {
   RevocationQuestion,
   RevocationStep,
 } from '../../../contract/client-leases.ts';
-import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes } from './ask-nodes.ts';
+import { askLeader, askNodes } from './ask-nodes.ts';
 import { textOfRaw } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
@@ -26,7 +27,7 @@ export async function previewRevocation(
   const { value } = await askNodes(await nodesFor(asked), (client) =>
     client.inspect('GrantedLeases', { by, serializable: false }),
   );
-  const { grantors, grantedUpTo, lockKeys, renewed } = value;
+  const { grantors, generation, grantedUpTo, attachedUpTo, lockKeys, renewed } = value;
   const total = grantors.reduce((sum, { leases }) => sum + leases, 0);
   return {
     title: titleOf(by),
@@ -42,7 +43,7 @@ export async function previewRevocation(
       total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
       unattributedNote(value.unattributed),
     ].filter((warning) => warning !== false),
-    plan: { by, grantedUpTo, total },
+    plan: { by, generation, grantedUpTo, attachedUpTo, total },
     grantors,
     keyCount: value.keyCount,
     keys: value.keys.map(textOfRaw),
@@ -60,22 +61,48 @@ export async function revocationStep(
   const about = { operationId: revocationId, kind: 'leaseRevoke', title, cluster: nodes.cluster, why };
   const standing = (revoked: number) => `Revoked ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
   if (before === null) audit.progress(about, { result: 'unknown', outcome: standing(0) });
-  try {
-    const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
-    const { value } = await askNodes({ ...nodes, mayChange: true, check }, (client) => client.revokeGranted(plan));
-    const { isComplete, remaining } = value;
-    const revoked = revokedBefore + value.revoked;
-    const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
-    audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });
-    return { revocationId, revoked, remaining, isComplete, outcome };
-  } catch (error) {
-    const cause = failureOf(error);
-    const message = `${standing(revokedBefore)} The next batch failed: ${cause.message}`;
-    const failure = new FailureError({ ...cause, message }, { cause: error });
-    const result = cause.kind === 'changeUnknown' ? 'unknown' : 'failed';
-    audit.progress(about, { result, outcome: message, failure: failure.failure });
-    throw failure;
-  }
+  const fail = (facts: FailureFacts, cause?: unknown): never => {
+    const error = new FailureError(facts, { cause });
+    const result = facts.kind === 'changeUnknown' ? 'unknown' : 'failed';
+    audit.progress(about, { result, outcome: facts.message, failure: error.failure });
+    throw error;
+  };
+  const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
+  const { value } = await askLeader({ ...nodes, mayChange: true, check }, (client) =>
+    client.revokeGranted({ ...plan, total: Math.max(0, plan.total - revokedBefore) }),
+  ).catch((error: unknown) => {
+    const cause = causeOf(error, nodes.cluster);
+    return fail({ ...cause, message: `${standing(revokedBefore)} The next batch failed: ${cause.message}` }, error);
+  });
+  const { isComplete, isOutdated, remaining, spared } = value;
+  const revoked = revokedBefore + value.revoked;
+  if (isOutdated)
+    fail({
+      kind: 'consentOutdated',
+      message: `${standing(revoked)} Since the preview, ${nodes.cluster} was restored or recovered, or has identified more leases of ${plan.by}.`,
+      nextStep: 'Revoke the leases again for a new preview.',
+    });
+  if (isComplete && spared > 0)
+    fail({
+      kind: 'consentOutdated',
+      message: `${standing(revoked)} Kept ${leaseCount(spared)} to which keys were attached after the preview.`,
+      nextStep: 'Revoke the leases again for a new preview. If a client keeps attaching keys, stop or block it first.',
+    });
+  const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
+  audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });
+  return { revocationId, revoked, remaining, isComplete, outcome };
+}
+
+function causeOf(error: unknown, cluster: string): FailureFacts {
+  const cause = error instanceof FailureError ? error.cause : null;
+  if (!(cause instanceof EtcdCallError) || cause.refusal !== 'notLeader') return failureOf(error);
+  return {
+    kind: 'noAnswer',
+    message: `The leader of ${cluster}, which checks the leases, could not be reached.`,
+    nextStep:
+      'Make the leader reachable from this computer, or fail over to another node. Then revoke the leases again.',
+    remedies: [{ kind: 'showStatus', cluster }],
+  };
 }
 
 function outcomeOf(by: string, { revoked, remaining, unattributed }: RevokedLeases): string {

@@ -111,3 +111,29 @@ it('keeps grantors through a crash of all nodes, and gets lost ones from a peer'
       return grantors[0]?.leases === 1024;
     });
 });
+
+it('keeps a lease that gained a key after the preview, even if the next leader loads it from a snapshot', async () => {
+  const cluster = await createTestCluster(3, { snapshotRule });
+  onTestFinished(() => cluster.close());
+  await cluster.begin();
+  const console = await dataConsole(cluster);
+  const [client] = console.clients;
+  await client.grantLease(3600);
+  const lease = await client.grantLease(3600);
+  const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
+  const success = [putting({ key: Buffer.from('late'), value: Buffer.from('v'), lease })];
+  await client.txn({ compare: [], success, failure: [] });
+  await grantUntilSnapshot(cluster, console);
+  await restart(cluster, cluster.nodes);
+  const order = { clusterId, plan, why: null };
+  const revocation = runRevocation(
+    (step) => console.leases.revokeBy(step),
+    order,
+    () => true,
+  );
+  await expect(revocation).rejects.toThrow('Revoked 1 of 2 leases. Kept 1 lease');
+  expect(await console.leases.previewRevokeBy({ clusterId, by })).toMatchObject({
+    plan: { total: 1025 },
+    keys: ['late'],
+  });
+});
