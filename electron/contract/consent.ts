@@ -1,5 +1,6 @@
 /** What an operator accepts: the facts that a preview showed. Each step that stops a node checks them again. */
 import * as z from 'zod';
+import { activeLimitSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type ClusterView, clusterIdSchema, nodeIdSchema } from './model.ts';
 
 export const consentSchema = z.object({
@@ -14,6 +15,8 @@ export const consentSchema = z.object({
   maintenance: nodeIdSchema.optional(),
   /** Identifies what an abandonment gives up. */
   abandons: z.string().max(4000).optional(),
+  /** The limit on a client that the change replaces or removes. null: there was none. */
+  replacesLimit: activeLimitSchema.nullable().optional(),
 });
 
 const count = z.number().int().min(0);

@@ -73,7 +73,7 @@ export class ClientLimits {
 
   active(): ActiveLimit[] {
     return this.orders()
-      .map(({ client, rate, ttlMs, ageMs }) => ({ client, rate, remainingMs: ttlMs - ageMs }))
+      .map(({ client, rate, ttlMs, ageMs, version }) => ({ client, rate, remainingMs: ttlMs - ageMs, version }))
       .filter(({ remainingMs }) => remainingMs > 0);
   }
 

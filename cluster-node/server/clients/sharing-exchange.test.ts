@@ -124,3 +124,9 @@ test('longer round trips raise the idle latency only while the node is not busy'
   pass(500);
   expect(sharing.idleLatencyMs).toBe(100);
 });
+
+test('a node reports the limit that an order replaces', async () => {
+  const { exchange } = start(1);
+  expect((await exchange.limit(block)).replaced).toBeUndefined();
+  expect((await exchange.limit({ ...block, rate: 5, version: 20 })).replaced).toMatchObject({ rate: 0, version: 10 });
+});

@@ -54,10 +54,11 @@ export class SharingExchange {
   }
 
   /** The limit is in effect at once, also if it cannot be stored. */
-  async limit(order: LimitOrder): Promise<{ limits: ActiveLimit[]; isStored: boolean }> {
+  async limit(order: LimitOrder): Promise<{ limits: ActiveLimit[]; isStored: boolean; replaced?: ActiveLimit }> {
     const { limits } = this.#parts.sharing;
+    const replaced = limits.active().find(({ client }) => client === order.client);
     limits.set(order);
-    return { limits: limits.active(), isStored: await this.#onChanged() };
+    return { limits: limits.active(), isStored: await this.#onChanged(), ...(replaced && { replaced }) };
   }
 
   onReport(member: number, report: SharingReport): void {

@@ -105,7 +105,12 @@ export const clientLimitCommand = command('clients limit <client>', {
     checkRefusals(preview);
     for (const warning of preview.warnings) note(`  note: ${warning}`);
     if (!given.off) await agree(given, { what: `${preview.words.title}.` });
-    const { operationId } = await client.actions.run({ ...order, clusterId, why: given.why ?? null });
+    const { operationId } = await client.actions.run({
+      ...order,
+      clusterId,
+      why: given.why ?? null,
+      consent: preview.consent,
+    });
     printOutcome(given, await follow(client, operationId));
   },
 });

@@ -69,7 +69,12 @@ export const adminCalls = {
   /** Sets or removes a limit, which the node passes on to its peers. Returns the limits that are in effect. */
   limitClient: {
     params: limitOrderSchema,
-    result: z.object({ limits: z.array(activeLimitSchema), isStored: z.boolean() }),
+    result: z.object({
+      limits: z.array(activeLimitSchema),
+      isStored: z.boolean(),
+      /** The limit that this node had on the client before. */
+      replaced: activeLimitSchema.optional(),
+    }),
   },
   /** Goes through all keys, about a million a second. */
   prefixSizes: { params: z.object({ timeoutMs: z.number().int().min(50).max(60_000) }), result: prefixSizesSchema },

@@ -12,7 +12,13 @@ export const clientSelectorSchema = z.string().min(1).max(200);
 /** Requests per second in the whole cluster. 0 blocks the client. */
 export const limitRateSchema = z.number().int().min(0).max(MAX_LIMIT_RATE);
 
-export const activeLimitSchema = z.object({ client: z.string(), rate: z.number(), remainingMs: z.number() });
+export const activeLimitSchema = z.object({
+  client: z.string(),
+  rate: z.number(),
+  remainingMs: z.number(),
+  /** The version of the order that set it. */
+  version: z.number().optional(),
+});
 export type ActiveLimit = z.infer<typeof activeLimitSchema>;
 
 export const limitOrderSchema = z.object({

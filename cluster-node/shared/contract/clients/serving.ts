@@ -108,6 +108,8 @@ type Reports = readonly (ServingReport | null | undefined)[];
 /** The limits that any of the nodes enforces. */
 export function limitsIn(reports: Reports): ActiveLimit[] {
   const all = reports.flatMap((report) => report?.limits ?? []);
+  // The newest limit on a client wins, as it does on the nodes.
+  all.sort((a, b) => (a.version ?? 0) - (b.version ?? 0));
   return [...new Map(all.map((limit) => [limit.client, limit])).values()];
 }
 

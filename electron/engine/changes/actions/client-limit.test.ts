@@ -1,14 +1,18 @@
 import { expect, test, vi } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import { refuseOutdated } from '../runner/consent.ts';
 import type { ActionPort } from './action-kind.ts';
 import { clientUnlimit } from './client-limit.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
+import { consentToCheck, consequenceOf } from './consequence.ts';
 import { stepsOf } from './steps.ts';
 
 const action = { kind: 'clientUnlimit', clusterId: 'c-00000001', client: 'shop' } as const;
 
-function blocking(clients: readonly string[]) {
-  const limits = clients.map((client) => ({ client, rate: 0, remainingMs: 60_000 }));
+function blocking(clients: readonly string[], version = 1) {
+  const limits = clients.map((client) => ({ client, rate: 0, remainingMs: 60_000, version }));
   const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0, limits };
   return { voters: 1, change: { 1: { sample: { serving } } } };
 }
@@ -35,4 +39,31 @@ test.each([
   const run = { signal: new AbortController().signal } as OperationRun;
   expect(await step?.run({ nodes } as unknown as ActionPort, run)).toBe(outcome);
   expect(call.mock.calls).toMatchObject([[expect.any(String), 'limitClient', { client: 'shop', ttlMs: 0 }]]);
+});
+
+const limiting = { ...action, kind: 'clientLimit', rate: 5, durationMs: 60_000 } as const;
+
+test.each([action, limiting])('$kind does not end a limit that was set after its preview', (order) => {
+  const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
+    const now = observedExample(current);
+    const { consent } = consequenceOf(observedExample(shown), order);
+    refuseOutdated(consent, clusterStatusOf(now), consentToCheck(consequenceOf(now, order)));
+  };
+  for (const shown of [[], ['shop']])
+    expect(admit(blocking(shown), blocking(['shop'], 2))).toThrow('Another limit was set: shop is blocked');
+  for (const current of [[], ['shop'], ['shop', 'jobs']])
+    expect(admit(blocking(['shop']), blocking(current))).not.toThrow();
+});
+
+test.each([
+  [1, false],
+  [2, true],
+])('the outcome names a replaced limit only if no sample had shown it (version %i)', async (version, isNamed) => {
+  const nodes = new ScriptedCluster(blocking(['shop']));
+  const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version };
+  vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
+  const [step] = stepsOf(nodes.status(), limiting);
+  const run = { signal: new AbortController().signal } as OperationRun;
+  const outcome = await step?.run({ nodes } as unknown as ActionPort, run);
+  expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
 });

@@ -1,6 +1,7 @@
 /** Limits the request rate of a client for some time, or removes the limit. The nodes pass it on to each other. */
 import { clientName, isConsole, selectorsOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
+  type ActiveLimit,
   formatLimit,
   type LimitOrder,
   MAX_CLIENT_LIMITS,
@@ -40,6 +41,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
         .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
     ],
     runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' across all nodes'}`),
+    replacesLimit: limitOn(status, client),
     undo: `Remove the limit. It expires after ${formatDuration(durationMs)}.`,
     after: connectivityNow(status),
   }),
@@ -55,7 +57,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
 
 export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
   recordedAs: 'clientLimit',
-  title: (status, { client }) => `Remove the limit on ${client}${hasLimit(status, client) ? '' : ' (none found)'}`,
+  title: (status, { client }) => `Remove the limit on ${client}${limitOn(status, client) ? '' : ' (none found)'}`,
   words: () => ({ run: 'Remove the limit' }),
   alias: 'unblock throttle rate client',
   offers: (status) =>
@@ -80,6 +82,7 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
         ...(others.length === 0 ? [] : [stayInEffect(others)]),
       ],
       runs: onEachNode(status, `remove the limit on ${client}`),
+      replacesLimit: limitOn(status, client),
       undo: 'Set the limit again.',
       after: connectivityNow(status),
     };
@@ -90,7 +93,7 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
     const status = port.nodes.status(clusterId);
     const others = limitsOf(status).flatMap((limit) => (limit.client === client ? [] : limit.client));
     const done = [
-      hasLimit(status, client) ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
+      limitOn(status, client) ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
       ...(others.length === 0 ? [] : [stayInEffect(others)]),
     ];
     // Sent even if no limit was found, because a node that is down may have one and would spread it on its return.
@@ -103,7 +106,8 @@ const stayInEffect = (clients: readonly string[]) =>
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
 const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
-const hasLimit = (status: ClusterStatus, client: string) => limitsOf(status).some((limit) => limit.client === client);
+const limitOn = (status: ClusterStatus, client: string) =>
+  limitsOf(status).find((limit) => limit.client === client) ?? null;
 const enforcing = ({ members }: ClusterStatus) => members.filter(({ sample }) => sample?.serving?.limits);
 
 function onEachNode(status: ClusterStatus, what: string) {
@@ -153,10 +157,12 @@ async function send(
   const answers = await Promise.allSettled(
     asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
   );
+  // A node raises the version if it has a later one, and may get the order from a peer first.
+  const isOwn = (limit?: ActiveLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
   const confirming = (status: ClusterStatus) =>
     enforcing(status).filter(({ sample }) => {
       const limit = sample?.serving?.limits?.find((one) => one.client === client);
-      return ttlMs === 0 ? limit === undefined : limit?.rate === rate;
+      return ttlMs === 0 ? limit === undefined : isOwn(limit);
     });
   const [first] = answers;
   if (first === undefined || answers.every(({ status }) => status === 'rejected')) {
@@ -177,5 +183,13 @@ async function send(
     if (confirming(after).some((one) => one.nodeId === nodeId)) return [];
     return `${name} has not confirmed the change; it will receive the change when it connects to a peer.`;
   });
+  // Samples lag behind the nodes, so the consent cannot cover a limit that was set within the last moment.
+  const isUnseen = (limit: ActiveLimit) =>
+    (ttlMs === 0 || !isOwn(limit)) && limit.version !== limitOn(before, client)?.version;
+  const unseen = answers
+    .flatMap((answer) => (answer.status === 'fulfilled' && answer.value.replaced) || [])
+    .find(isUnseen);
+  if (unseen)
+    notes.unshift(`This ended a limit that the preview did not show: ${client} was ${formatLimit(unseen.rate)}.`);
   return [done, ...notes].join(' ');
 }

@@ -34,7 +34,8 @@ export function consequenceOf(observed: ObservedCluster, action: Action): Forese
 
 /** The consent to compare with the given one. undefined: the action cannot do worse than was shown. */
 export function consentToCheck({ before, after, consent }: Consequence): Consent | undefined {
-  return consent?.outage || consent?.abandons !== undefined || after.working < before.working ? consent : undefined;
+  const discards = consent?.abandons !== undefined || consent?.replacesLimit;
+  return consent?.outage || discards || after.working < before.working ? consent : undefined;
 }
 
 /** "node-2 is already the leader; nothing to do." null: there is something to do, or that is unknown. */
@@ -97,6 +98,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
       }),
       maintenance: maintenanceOf(status)?.nodeId,
       ...(draft.abandons !== undefined && { abandons: draft.abandons, serving: [] }),
+      ...(draft.replacesLimit !== undefined && { replacesLimit: draft.replacesLimit, serving: [] }),
     },
   };
 }

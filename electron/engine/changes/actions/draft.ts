@@ -20,6 +20,7 @@ export interface Draft {
   /** It takes nothing from clients, even if the quorum is unknown. */
   readonly onlyStarts?: true;
   readonly abandons?: Consent['abandons'];
+  readonly replacesLimit?: Consent['replacesLimit'];
   /** How long writes stop although a quorum remains. Missing: not at all. */
   readonly interruptionMs?: number;
   /** How long until a lost quorum returns by itself. null or missing: it does not. */

@@ -1,4 +1,5 @@
 /** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
+import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
@@ -46,6 +47,9 @@ export function changesSince(given: Consent, now: Consent, status: ClusterStatus
   const other = otherCluster(given, status);
   if (given.abandons !== undefined && now.abandons !== undefined && given.abandons !== now.abandons)
     other.push('Another change would be abandoned.');
+  const [shown, current] = [given.replacesLimit, now.replacesLimit];
+  if (shown !== undefined && current && (shown === null || shown.version !== current.version))
+    other.push(`Another limit was set: ${describeLimit(current)}`);
   if (other.length > 0 || given.outage) return other;
   const lost = given.serving.filter((nodeId) => !now.serving.includes(nodeId));
   return [
