@@ -12,8 +12,8 @@ const count = z.number().int().min(0);
 const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema });
 export type RevocationQuestion = z.infer<typeof questionSchema>;
 
-/** The consent: what the preview covered. */
-const planSchema = revokeGrantedCall.request;
+/** The consent: what the preview covered, and how many leases had an unknown grantor. */
+const planSchema = revokeGrantedCall.request.extend({ unattributed: count });
 
 const revocationPreviewSchema = previewSchema.extend({
   plan: planSchema,

@@ -99,6 +99,14 @@ it.each(['a restore', 'learning a grantor'])('needs a new preview after %s', asy
   expect(left()).toEqual([-1n, 1n, 2n]);
 });
 
+it('does not report success if the leader knows fewer grantors than the preview did', async () => {
+  const shown = await (await leaking(2)).preview('api');
+  const leader = await leaking(1);
+  leader.node.recordChanges = false;
+  leader.grant(2n);
+  await expect(leader.revoke(shown)).rejects.toThrow('Revoked 1 of 2 leases. The leader does not know yet');
+});
+
 it('works while the cluster refuses writes for lack of space', async () => {
   const { node, grant, preview, revoke, left } = await leaking(2);
   await node.propose({ kind: 'admin', request: { verb: 'alarm activate', alarm: { memberId: '1', type: 1 } } });

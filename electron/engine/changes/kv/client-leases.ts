@@ -43,7 +43,7 @@ export async function previewRevocation(
       total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
       unattributedNote(value.unattributed),
     ].filter((warning) => warning !== false),
-    plan: { by, generation, grantedUpTo, attachedUpTo, total },
+    plan: { by, generation, grantedUpTo, attachedUpTo, total, unattributed: value.unattributed },
     grantors,
     keyCount: value.keyCount,
     keys: value.keys.map(textOfRaw),
@@ -87,6 +87,12 @@ export async function revocationStep(
       kind: 'consentOutdated',
       message: `${standing(revoked)} Kept ${leaseCount(spared)} to which keys were attached after the preview.`,
       nextStep: 'Revoke the leases again for a new preview. If a client keeps attaching keys, stop or block it first.',
+    });
+  if (isComplete && revoked < plan.total && value.unattributed > plan.unattributed)
+    fail({
+      kind: 'consentOutdated',
+      message: `${standing(revoked)} The leader does not know yet who granted ${leaseCount(value.unattributed - plan.unattributed)}.`,
+      nextStep: 'The leader learns this from the other nodes. Wait a minute, then revoke the leases again.',
     });
   const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
   audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });

@@ -77,6 +77,13 @@ it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
 
     await restart(cluster, cluster.nodes);
     expect((await undoBesideLeases(console, 'new/')).plan.isAtomic).toBe(true);
+    // The leader selects the leases, and may have loaded them from a snapshot of 0.4.0.
+    await until('the same grantors on all nodes', async () => {
+      const known = await Promise.all(
+        console.clients.map((client) => client.inspect('GrantedLeases', { by, serializable: false })),
+      );
+      return new Set(known.map(({ unattributed }) => unattributed)).size === 1;
+    });
     const { plan } = await console.leases.previewRevokeBy({ clusterId, by });
     const { revoked } = await runRevocation(
       (step) => console.leases.revokeBy(step),
