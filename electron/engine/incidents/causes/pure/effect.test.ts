@@ -80,3 +80,20 @@ test('repeated outages keep their total beside longer timeouts', () => {
   expect(figures?.[0]).toEqual({ label: 'Clients affected for', value: '30 s', note: '' });
   expect(figures).toContainEqual({ label: 'Longest outage', value: '5 s', note: 'and once more, 9 s in total' });
 });
+
+test.each([
+  ['is idle', {}, 'Writes through node-2 stopped'],
+  ['cannot commit', { undecidedSlots: 1 }, 'Writes stopped'],
+  ['is not elected', { believedLeader: 0 }, 'Writes stopped'],
+])('the only writer waits for a follower while the leader %s', (_, leader, text) => {
+  suffer([1, 2, 3], { decidedUpTo: 600, writes: 0 });
+  suffer([2], { pendingRequests: 1, longestSyncMs: 1500 });
+  suffer([1], leader);
+  expect(explain(facts).report?.effect).toBe(text);
+});
+
+test('the cause of a repeated outage is counted each time', () => {
+  for (const second of [20, 29, 38]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 4000 });
+  for (const sample of node(2).samples.slice(19, 22)) sample.hasQuorum = 0;
+  expect(explain(facts).causes[0]?.text).toContain('(and 2 more like it)');
+});

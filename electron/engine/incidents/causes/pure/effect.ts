@@ -11,6 +11,7 @@ import {
   during,
   endingAt,
   episodesOf,
+  gapsIn,
   lengthOf,
   overlap,
   periodOf,
@@ -96,7 +97,10 @@ function stops(facts: IndexedFacts): Effect[] {
   );
   const ofAll = stalls.filter(
     (stall) =>
-      isMajorityRead(facts) && lengthOf(stall) > 1.5 * SHORTEST_STOP_MS && decisionsIn(facts, stall).length === 0,
+      isMajorityRead(facts) &&
+      lengthOf(stall) > 1.5 * SHORTEST_STOP_MS &&
+      decisionsIn(facts, stall).length === 0 &&
+      !hadIdleMajority(facts, stall),
   );
   const cutOff = facts.nodes.flatMap((node) =>
     episodesOf(
@@ -142,6 +146,24 @@ function stops(facts: IndexedFacts): Effect[] {
       text: `Writes through ${node.name} stopped`,
     })),
   ];
+}
+
+/** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
+function hadIdleMajority({ nodes }: IndexedFacts, stall: Period): boolean {
+  const inner = widened(stall, -SHORTEST_STOP_MS / 2);
+  const isReady = (sample: Sample) =>
+    sample.hasQuorum &&
+    !sample.isDiskFull &&
+    !sample.undecidedSlots &&
+    Math.max(sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0) < SHORTEST_STOP_MS;
+  const idle = nodes.filter((node) => {
+    const samples = during(node.samples, inner);
+    const isRecorded = samples.length > 0 && gapsIn(inner, samples).every((gap) => lengthOf(gap) < SHORTEST_STOP_MS);
+    return isRecorded && samples.every(isReady) && stalledSamples({ ...node, samples }).length === 0;
+  });
+  const leads = ({ samples, memberSlot }: NodeFacts) =>
+    during(samples, inner).every(({ believedLeader }) => believedLeader === memberSlot);
+  return isMajority(idle.length, nodes.length) && idle.some(leads);
 }
 
 /** A frozen node cannot record the requests that wait for it. */

@@ -67,6 +67,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
     faultOf,
+    recursIn: effect?.again ? (facts.focus ?? facts) : null,
   });
   const reasons = coverage.mainFirst(found.filter(explains), isIdle);
   const beside = found.filter(
@@ -200,7 +201,7 @@ export function withSymptomsFolded(all: readonly Named[]): Named[] {
 
 /**
  * If a cause repeats on the same nodes, keeps only the occurrence that matters most. It counts the others of its rank,
- * and shows all as evidence.
+ * or all within `recursIn` if the effect repeats too, and shows all as evidence.
  */
 function withoutRepeats(
   facts: IndexedFacts,
@@ -209,7 +210,13 @@ function withoutRepeats(
     rank,
     matter,
     faultOf,
-  }: { rank: (one: Named) => number; matter: Period; faultOf: (one: Named) => Named | undefined },
+    recursIn,
+  }: {
+    rank: (one: Named) => number;
+    matter: Period;
+    faultOf: (one: Named) => Named | undefined;
+    recursIn: Period | null;
+  },
 ): (Named & Told)[] {
   // Two clients, or two kinds of refusal, each need their own step.
   const stepOf = (one: Named) =>
@@ -224,7 +231,7 @@ function withoutRepeats(
     if (first === undefined) return [];
     const dated = (one: Named) =>
       one.evidence.slice(0, 1).map((proof) => ({ ...proof, text: `Also ${facts.when(one)}: ${proof.text}` }));
-    const repeats = rest.filter((one) => rank(one) === rank(first)).length;
+    const repeats = rest.filter((one) => rank(one) === rank(first) || (recursIn && overlap(one, recursIn))).length;
     return { ...first, repeats, evidence: [...first.evidence, ...rest.flatMap(dated)] };
   });
 }

@@ -21,6 +21,7 @@ import { times } from './words.ts';
 import {
   admittedCalls,
   adviceToLimit,
+  fixForMethod,
   mainSource,
   requestRate,
   type Source,
@@ -81,11 +82,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         traffic.clients.every(
           (client) => spareHandshakes(client, traffic.clients) === (client.refusedHandshakes.aborted ?? 0),
         );
-      const failedLogins = traffic.methods.find(({ method }) => method === 'Auth/Authenticate')?.calls;
-      const isOfLogins = isCall && (failedLogins?.[refusal.call] ?? 0) > count / 2;
-      const fix = isOfLogins
-        ? 'check its password, and make it reuse its token and wait before it retries'
-        : refusal.fix;
+      const fix = fixForMethod(traffic, ({ calls }) => (isCall ? (calls[refusal.call] ?? 0) : 0)) ?? refusal.fix;
       const refused = `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}`;
       return {
         ...periodOf(episode),

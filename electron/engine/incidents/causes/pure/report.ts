@@ -20,6 +20,7 @@ import { spareHandshakes } from './refusals.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest, total } from './statistics.ts';
 import { type Course, timelineOf } from './timeline.ts';
+import { isPartlyUnrecorded } from './unknowns.ts';
 import { duration, lasted, namesOf } from './words.ts';
 
 const TITLE_WORDS = 12;
@@ -54,7 +55,10 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     !findings.incident || (effect !== null && lengthOf(impactOf(effect)) !== lengthOf(findings.incident));
   const [largest] = deletions;
   return {
-    title: largest && !effect ? `${deletedKeys(largest)} were deleted` : (titleOf(effect, causes) ?? otherwise),
+    title:
+      largest && !effect
+        ? `${deletedKeys(largest)} were deleted`
+        : (titleOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts)) ?? otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
     figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, effect).slice(hasOwnDuration ? 0 : 1),
@@ -75,14 +79,14 @@ function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
   return [...(main.briefs ?? []), ...places.map(main.cause.brief)];
 }
 
-function titleOf(effect: Effect | null, causes: readonly string[]): string | undefined {
+function titleOf(effect: Effect | null, causes: readonly string[], isPartial: boolean): string | undefined {
   const titles = effect
     ? [
         ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
         ...causes,
         'Clients were affected',
       ]
-    : causes.flatMap((cause) => [`${cause}; no write was slow or failed`, cause]);
+    : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
   const title = titles.find((one) => one.split(' ').length <= TITLE_WORDS);
   return title && capitalized(title);
 }
@@ -96,6 +100,7 @@ function figuresOf(facts: IndexedFacts, period: Period, effect: Effect | null): 
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
+  const isPartial = isPartlyUnrecorded(facts, period);
   const lasting = (label: string, one: Period, note = '') => ({
     label,
     value: `${facts.isCut(one) ? 'over ' : ''}${lasted(one)}`,
@@ -103,11 +108,14 @@ function figuresOf(facts: IndexedFacts, period: Period, effect: Effect | null): 
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
   const figures = [
-    outage && !effect?.impact ? outage : lasting(effect ? 'Clients affected for' : 'Duration', period),
+    outage && !effect?.impact
+      ? outage
+      : lasting(effect ? 'Clients affected for' : 'Duration', period, isPartial ? 'records are incomplete' : ''),
     ...failuresOf(samples, samplesWithin(facts, period)),
     {
       label: 'Writes per second',
-      value: meanwhile === null ? 'none recorded' : count(meanwhile),
+      value:
+        meanwhile === null ? 'none recorded' : `${isPartial && meanwhile > 0 ? 'at least ' : ''}${count(meanwhile)}`,
       note: before === null ? '' : `before: ${count(before)}`,
     },
     ...(slowestMs === null

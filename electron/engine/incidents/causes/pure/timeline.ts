@@ -104,6 +104,7 @@ function endOf(facts: IndexedFacts, one: Named): Line[] {
 
 function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): Line[] {
   const isOver = (period: Period) => !facts.goesOn(period) && !facts.isCut(endingAt(period.toUnixMs, 0));
+  const scope = facts.nodes.some(({ problem }) => problem !== null) ? ' on the nodes with a flight record' : '';
   const served =
     effect &&
     isOver(effect) &&
@@ -112,7 +113,7 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
           line(
             'recovery',
             whole.toUnixMs - effect.toUnixMs <= NEAR_MS ? whole.toUnixMs : effect.toUnixMs,
-            effect.again ? 'this outage ended' : 'the effect on clients ended',
+            `${effect.again ? 'this outage ended' : 'the effect on clients ended'}${scope}`,
           ),
         ]
       : [];

@@ -10,15 +10,32 @@ import { formatBytes } from '../../../../../../cluster-node/shared/contract/comm
 import type { Period } from '../../../../../contract/period.ts';
 import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { counted } from '../../../../state/failures/pure/wording.ts';
-import { isBacklog } from '../backlog.ts';
+import { backlogTestFor, isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
 import { commitMs, usualCommitMs } from '../effect.ts';
-import { atWorst, eventsOf, type IndexedFacts, isCurrent, type NodeFacts, type Sample, wasAway } from '../facts.ts';
-import { during, endingAt, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
-import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
+import {
+  atWorst,
+  eventsOf,
+  type IndexedFacts,
+  isCurrent,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  wasAway,
+} from '../facts.ts';
+import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
-import { admittedCalls, adviceToLimit, type Source, sourceOfClient, sourceOfRise } from '../load-source.ts';
+import {
+  admittedCalls,
+  adviceToLimit,
+  fixForMethod,
+  mainSource,
+  type Source,
+  sourceOfClient,
+  sourceOfRise,
+} from '../load-source.ts';
 import { callsIn } from '../../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { formatHeld } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
 
@@ -86,18 +103,20 @@ export const clientsLoad: Cause = {
       (sample.callP99Ms ?? 0) > slowCallMs ||
       isFlooded(sample) ||
       facts.nodes.some(({ samples }) => during(samples, sample).some((one) => (commitMs(one) ?? 0) > slowMs));
-    return episodesOf(busy, REST_MS)
+    const waves = episodesOf(busy, REST_MS)
       .filter(
         ({ parts }) =>
           total(parts, lengthOf) >= LASTING_MS || parts.some((one) => bytes(one) >= BYTES_PER_SECOND.atMost),
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
       .filter((episode) => !isBacklog(facts, episode))
-      .map((episode) => {
-        const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
-        const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
-        return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
-      });
+      .map((episode) => ({ ...episode, fromUnixMs: arrivalOf(facts, episode) }));
+    return episodesOf(waves, 0).map((group) => {
+      const episode = { ...group, parts: group.parts.flatMap(({ parts }) => parts) };
+      const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
+      const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
+      return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
+    });
   },
   against: (facts) =>
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
@@ -108,6 +127,24 @@ export const clientsLoad: Cause = {
         })
       : null,
 };
+
+/**
+ * Requests are counted when they finish. If a client's requests were queued behind its own responses, its load began
+ * when they arrived, which can be many seconds earlier.
+ */
+function arrivalOf(facts: IndexedFacts, episode: Episode<Sample>): number {
+  const arrivals = episode.parts.map(({ fromUnixMs, callP99Ms }) => fromUnixMs - (callP99Ms ?? 0));
+  const queued = { fromUnixMs: lowest(arrivals, (at) => at) ?? episode.fromUnixMs, toUnixMs: episode.fromUnixMs };
+  if (lengthOf(queued) < LASTING_MS) return episode.fromUnixMs;
+  const source = mainSource(trafficIn(facts.nodes, episode).clients, rankings.bytes);
+  const filledBuffers = trafficIn(facts.nodes, queued).holdings?.some(
+    (held) =>
+      held.excessive?.includes('bufferedBytes') && source?.rows.some((row) => clientKey(row) === clientKey(held)),
+  );
+  const wasStalled = (node: NodeFacts) =>
+    longestPauseMs(node, queued) > lengthOf(queued) / 2 || backlogTestFor(facts, node)(queued);
+  return filledBuffers && !facts.nodes.some(wasStalled) ? queued.fromUnixMs : episode.fromUnixMs;
+}
 
 /** Finds the samples in which the slowest call was a read, and took as long as the node was busy with one task. */
 function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
@@ -130,6 +167,7 @@ function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undef
   return applications.size === 1 ? similar.find(({ method }) => method === 'KV/Range') : undefined;
 }
 
+const PAGINATE = 'make it paginate its reads, or use a watch instead of polling';
 const SEND_LESS = 'make it send fewer and smaller requests';
 const RESUME_WATCHES = 'make it keep its watches open, and resume them from the last revision that it received';
 
@@ -154,7 +192,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
     ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
     text: `One request from ${caller} transferred ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
   };
-  const fix = isRead ? 'make it paginate its reads, or use a watch instead of polling' : SEND_LESS;
+  const fix = fixForMethod(traffic, isByCount ? admittedCalls : rankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
   const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
     ...periodOf(period),

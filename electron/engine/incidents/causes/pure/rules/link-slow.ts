@@ -1,18 +1,53 @@
 /** Round trips took long, and neither process was late enough to account for that. */
-import { type Cause, inChart, nodeSeries } from '../cause.ts';
-import type { IndexedFacts, Report } from '../facts.ts';
-import { badEpisodes, checkLinks, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
+import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
+import { type IndexedFacts, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
+import { badEpisodes, checkLinks, type LinkEpisode, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
 import { during, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
 import { highest, limitOver, median, total, usual } from '../statistics.ts';
-import { duration } from '../words.ts';
+import { duration, namesOf } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_TRIP_MS };
 const LASTING_MS = 2500;
+/** A saturated link can deliver nothing for this long between late heartbeats. */
+const MAX_SILENCE_MS = 10_000;
 
 const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;
 
+const isUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
+
+/** A slow link also keeps the console from reading the sender's record. Late heartbeats prove that the sender runs. */
+function seenFromOneEnd({ sender, receiver, reports }: ReturnType<typeof linksOf>[number]): LinkEpisode[] {
+  if (sender.present?.shortage) return [];
+  const late = reports
+    .filter((report) => report.heartbeats && !wasAway(receiver, report))
+    .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
+    .filter((reading) => (tripMs(reading) ?? 0) - reading.pauseMs >= SLOW_TRIP_MS);
+  return episodesOf(late, MAX_SILENCE_MS).map((episode) => {
+    const next = during(reports, { fromUnixMs: episode.toUnixMs, toUnixMs: episode.toUnixMs + MAX_SILENCE_MS });
+    const silent = next.findLast(({ heartbeats }) => heartbeats === 0);
+    return { ...episode, sender, receiver, toUnixMs: silent?.toUnixMs ?? episode.toUnixMs };
+  });
+}
+
+/** Without a node's own record, its pauses cannot be distinguished from delays in the network. */
+function withoutRecord(facts: IndexedFacts, nodes: readonly NodeFacts[]): Partial<Found> {
+  const unread = nodes.filter(isUnread);
+  if (unread.length === 0) return {};
+  const hosts = listed(unread.map(({ hostName }) => hostName));
+  return {
+    briefs: [`slow network or host at ${namesOf(unread)}`],
+    remark: `an overloaded host cannot be excluded without the flight record of ${namesOf(unread)}`,
+    advice: checkLinks(
+      facts,
+      `Check the network of ${hosts} for a bandwidth limit, packet loss or traffic that saturates the link. If the network is healthy, check for a shortage of CPU or memory.`,
+    ),
+  };
+}
+
 function slowLinks(facts: IndexedFacts) {
   return linksOf(facts).flatMap((link) => {
+    if (isUnread(link.sender)) return seenFromOneEnd(link);
     const limitMs = limitOver(usual(link.reports, tripMs), SLOW_MS);
     return badEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
   });
@@ -39,7 +74,7 @@ export const linkSlow: Cause = {
           text: `${words} took ${duration(roundTripMs)} per round trip`,
           advice: checkLinks(
             facts,
-            'Check for traffic that saturates the link, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
+            'Check for traffic that saturates the link, a bandwidth limit, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
           ),
           evidence: group.parts.map((link) =>
             inChart(
@@ -49,6 +84,7 @@ export const linkSlow: Cause = {
             ),
           ),
           symptomOf: ['cpuStarved', 'linkCut', 'linkLossy', 'largePacketsLost', 'packetsCorrupted'],
+          ...withoutRecord(facts, nodes),
         };
       });
   },

@@ -22,7 +22,7 @@ const refusals: readonly Refusal[] = [
       'Limit the client that sends the most requests or holds the most resources; it may not be the client that was refused.',
       runbook,
     ),
-    fix: 'make it paginate its reads, send fewer concurrent requests, and wait before it retries',
+    fix: 'make it send fewer concurrent requests, paginate any large reads, and wait before it retries',
     symptomOf: ['slowDisk', 'majorityGone', 'clientHoarding'],
   },
   {
