@@ -15,6 +15,19 @@ const COMPILE_THRESHOLDS = [
   '--minimum-invocations-after-ic-update=100',
 ];
 /**
+ * These optimization passes take about a quarter of the compilers' time. They benefit long numeric loops, and do not
+ * measurably speed up the handling of requests.
+ */
+const SKIPPED_PASSES = [
+  '--no-turbo-load-elimination',
+  '--no-turbo-store-elimination',
+  '--no-turbo-escape',
+  '--no-turbo-move-optimization',
+  '--no-turbo-loop-peeling',
+  '--no-turboshaft-loop-unrolling',
+  '--no-maglev-loop-peeling',
+];
+/**
  * Runs a full collection when heap and buffers together have grown to four times the heap. By default V8 often allows
  * much less growth. A node's heap is small compared with what passes through its buffers, so under load V8 would
  * collect twice a second.
@@ -42,7 +55,7 @@ export function tuneHeap(): void {
 
 /** Call this when the node has started. */
 export function tuneCompilers(): void {
-  setFlags(COMPILE_THRESHOLDS);
+  setFlags([...COMPILE_THRESHOLDS, ...SKIPPED_PASSES]);
 }
 
 function setFlags(flags: readonly string[]): void {
