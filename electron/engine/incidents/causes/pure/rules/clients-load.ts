@@ -202,7 +202,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
           remark: caller && `mainly ${caller}`,
-          advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, fix),
+          advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, PAGINATE),
         }),
     evidence: [
       ...(example && !isByCount && !isMostlyEvents(traffic)

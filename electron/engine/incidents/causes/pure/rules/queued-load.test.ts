@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explain } from '../explain.ts';
-import { at, calmDown, facts, node } from '../records-under-test.ts';
+import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
 
 beforeEach(calmDown);
 
@@ -40,4 +40,16 @@ test.each(['longestPauseMs', 'longestSyncMs'])('requests that waited during a hi
   queue('KV/Range', 'lister');
   Object.assign(node(2).samples[26] ?? {}, { [figure]: 6000 });
   expect(load()?.explains).toBe(false);
+});
+
+test("the advice for costly reads ignores another client's snapshot", () => {
+  suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
+  const usage = { calls: { ok: 1 }, receivedBytes: 0, refusedHandshakes: {}, lastFailure: null };
+  const read = { ...client('lister'), ...usage, method: 'KV/Range', sentBytes: 100 };
+  const rows = [read, { ...client('backup'), ...usage, method: 'Maintenance/Snapshot', sentBytes: 1e6 }];
+  const slowest = [{ ...read, client: client('lister'), prefix: '', outcome: 'ok', tookMs: 200, agoMs: 0 } as const];
+  node(2).traffic = [
+    { atUnixMs: at(30), spanMs: 10_000, clients: rows, methods: rows, prefixes: [], slowest, largest: [] },
+  ];
+  expect(load()?.nextStep).toContain('lister at 10.0.0.7. Then make it paginate its reads');
 });
