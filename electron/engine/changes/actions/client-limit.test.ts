@@ -67,3 +67,12 @@ test.each([
   const outcome = await step?.run({ nodes } as unknown as ActionPort, run);
   expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
 });
+
+test('removing a limit that no sample had shown does not say that none was found', async () => {
+  const nodes = new ScriptedCluster(blocking([]));
+  const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version: 1 };
+  vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
+  const [step] = stepsOf(nodes.status(), action);
+  const run = { signal: new AbortController().signal } as OperationRun;
+  expect(await step?.run({ nodes } as unknown as ActionPort, run)).toMatch(/^Removed the limit on "shop".*was blocked/);
+});

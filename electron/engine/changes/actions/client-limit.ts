@@ -51,7 +51,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
     send(
       port,
       { ...action, ttlMs: action.durationMs, signal },
-      `${action.client} is ${formatLimit(action.rate)} for ${formatDuration(action.durationMs)}.`,
+      () => `${action.client} is ${formatLimit(action.rate)} for ${formatDuration(action.durationMs)}.`,
     ),
 };
 
@@ -92,12 +92,13 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
     const { client, clusterId } = action;
     const status = port.nodes.status(clusterId);
     const others = limitsOf(status).flatMap((limit) => (limit.client === client ? [] : limit.client));
-    const done = [
-      limitOn(status, client) ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
-      ...(others.length === 0 ? [] : [stayInEffect(others)]),
-    ];
+    const done = (hadLimit: boolean) =>
+      [
+        hadLimit ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
+        ...(others.length === 0 ? [] : [stayInEffect(others)]),
+      ].join(' ');
     // Sent even if no limit was found, because a node that is down may have one and would spread it on its return.
-    return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done.join(' '));
+    return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done);
   },
 };
 
@@ -149,7 +150,7 @@ type Order = Omit<LimitOrder, 'version'> & { readonly clusterId: string; readonl
 async function send(
   { nodes }: ActionPort,
   { clusterId, signal, client, rate, ttlMs }: Order,
-  done: string,
+  done: (hadLimit: boolean) => string,
 ): Promise<Outcome> {
   const before = nodes.status(clusterId);
   const order = { client, rate, ttlMs, version: Math.round(before.nowUnixMs) };
@@ -191,5 +192,5 @@ async function send(
     .find(isUnseen);
   if (unseen)
     notes.unshift(`This ended a limit that the preview did not show: ${client} was ${formatLimit(unseen.rate)}.`);
-  return [done, ...notes].join(' ');
+  return [done(unseen !== undefined || limitOn(before, client) !== null), ...notes].join(' ');
 }
