@@ -41,7 +41,10 @@ export interface HeldLease extends Lease {
   reckoning: Reckoning | null;
   readonly keys: Set<KeyText>;
   keyBytes: number;
-  /** No key was added after this revision. It may be higher after loading a snapshot, so no entry may depend on it. */
+  /**
+   * No key was attached after this revision. A node that loaded a snapshot may have a higher value than its peers, so
+   * applying a log entry must never depend on it.
+   */
   attachedUpTo: number;
 }
 

@@ -141,7 +141,7 @@ const RENEWAL_BYTES = 512;
 const MAX_RENEWAL_DELAY_MS = 500;
 /** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
 const MAX_DELAYED_PER_LEASE = 16;
-/** The responses to dropped renewals of lost leases, per delayed renewal. Clients repeat the unanswered ones. */
+/** Each delayed renewal reports at most this many lost leases. The client learns of the rest when it renews again. */
 const MAX_REPORTED_AS_LOST = 1024;
 /** Approximate memory of a lease ID in a list. */
 const ID_BYTES = 32;
