@@ -13,7 +13,7 @@ const questionSchema = grantorFilterSchema.extend({ clusterId: clusterIdSchema }
 export type RevocationQuestion = z.infer<typeof questionSchema>;
 
 /** The consent: what the preview covered, and how many leases had an unknown grantor. */
-const planSchema = revokeGrantedCall.request.extend({ unattributed: count });
+const planSchema = revokeGrantedCall.request.extend({ unattributed: count.optional() });
 
 const revocationPreviewSchema = previewSchema.extend({
   plan: planSchema,

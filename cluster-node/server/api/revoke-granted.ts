@@ -25,8 +25,9 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
     await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
     if (port.status().believedLeader !== port.self.memberSlot) fail(etcdErrors.notLeader);
     const { batch, matching, spared } = await inTurns(nextBatch(port, request), port, call.timeoutMs);
+    const { generation = port.generation } = request;
     // More leases match if this node knows grantors that were unknown during the preview.
-    const isOutdated = request.generation !== port.generation || matching > request.total;
+    const isOutdated = generation !== port.generation || matching > request.total;
     const isComplete = isOutdated || batch.length === 0;
     const answer: RevokedLeases = {
       revoked: isComplete ? 0 : await revoke(port, { ...request, batch }, call),
@@ -41,7 +42,7 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
   return [revokeGrantedCall.path, method];
 }
 
-const hasNewKeys = (lease: Readonly<HeldLease>, { attachedUpTo }: RevokeGranted) =>
+const hasNewKeys = (lease: Readonly<HeldLease>, { attachedUpTo = Infinity }: RevokeGranted) =>
   lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
 
 /** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */

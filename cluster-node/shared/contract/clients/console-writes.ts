@@ -15,25 +15,28 @@ export const writeUnchangedCall = {
 } as const;
 export type WrittenKeys = z.infer<typeof writeUnchangedCall.answer>;
 
-/** Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it. */
+/**
+ * Revokes a bounded number of a client's leases, and only what a preview has covered. Only the leader accepts it.
+ * Older consoles and nodes omit the optional fields, and the corresponding checks are then skipped.
+ */
 export const revokeGrantedCall = {
   path: '/synod.Console/RevokeGranted',
   request: grantorFilterSchema.extend({
-    generation: count,
+    generation: count.optional(),
     /** Leases that were granted after this slot stay. */
     grantedUpTo: count,
     /** Leases that gained a key after this revision stay. */
-    attachedUpTo: count,
-    /** The most leases that may match. */
+    attachedUpTo: count.optional(),
+    /** The maximum number of leases that may match. */
     total: count,
   }),
   answer: z.object({
     revoked: count,
     isComplete: z.boolean(),
     /** Nothing was revoked, because the generation differs or more than `total` leases match. */
-    isOutdated: z.boolean(),
+    isOutdated: z.boolean().optional(),
     /** Leases that stay because they gained a key. */
-    spared: count,
+    spared: count.optional(),
     /** The client's leases that still exist, including those granted after `grantedUpTo`. */
     remaining: count,
     /** Leases whose grantor this node does not know. */

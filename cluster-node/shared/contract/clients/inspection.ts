@@ -223,9 +223,9 @@ export const inspections = {
     request: reading.extend(grantorFilterSchema.shape),
     answer: z.object({
       grantedUpTo: count,
-      /** The revision at that slot. */
-      attachedUpTo: count,
-      generation: count,
+      /** The revision at that slot. Older nodes omit it and the generation. */
+      attachedUpTo: count.optional(),
+      generation: count.optional(),
       /** Every client that matches, by its number of leases, descending. */
       grantors: z.array(z.object({ name: z.string(), leases: count })),
       keyCount: count,

@@ -41,6 +41,9 @@ export async function previewRevocation(
       lockKeys > 0 &&
         `This deletes ${keyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
       total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
+      total > 0 &&
+        attachedUpTo === undefined &&
+        'Until the nodes are upgraded, keys that are attached to these leases after this preview are also deleted.',
       unattributedNote(value.unattributed),
     ].filter((warning) => warning !== false),
     plan: { by, generation, grantedUpTo, attachedUpTo, total, unattributed: value.unattributed },
@@ -74,7 +77,7 @@ export async function revocationStep(
     const cause = causeOf(error, nodes.cluster);
     return fail({ ...cause, message: `${standing(revokedBefore)} The next batch failed: ${cause.message}` }, error);
   });
-  const { isComplete, isOutdated, remaining, spared } = value;
+  const { isComplete, isOutdated, remaining, spared = 0 } = value;
   const revoked = revokedBefore + value.revoked;
   if (isOutdated)
     fail({
@@ -88,10 +91,11 @@ export async function revocationStep(
       message: `${standing(revoked)} Kept ${leaseCount(spared)} to which keys were attached after the preview.`,
       nextStep: 'Revoke the leases again for a new preview. If a client keeps attaching keys, stop or block it first.',
     });
-  if (isComplete && revoked < plan.total && value.unattributed > plan.unattributed)
+  const newlyUnattributed = value.unattributed - (plan.unattributed ?? value.unattributed);
+  if (isComplete && revoked < plan.total && newlyUnattributed > 0)
     fail({
       kind: 'consentOutdated',
-      message: `${standing(revoked)} The leader does not know yet who granted ${leaseCount(value.unattributed - plan.unattributed)}.`,
+      message: `${standing(revoked)} The leader does not know yet who granted ${leaseCount(newlyUnattributed)}.`,
       nextStep: 'The leader learns this from the other nodes. Wait a minute, then revoke the leases again.',
     });
   const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
@@ -111,10 +115,11 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
   };
 }
 
-function outcomeOf(by: string, { revoked, remaining, unattributed }: RevokedLeases): string {
+function outcomeOf(by: string, { revoked, remaining, unattributed, spared }: RevokedLeases): string {
   return [
     `Revoked ${leaseCount(revoked)} of ${by}.`,
     remaining > 0 && `It has granted ${leaseCount(remaining)} since the preview: stop the client, then revoke again.`,
+    spared === undefined && 'The node runs an older version, which does not check for keys attached after the preview.',
     unattributedNote(unattributed),
   ]
     .filter((sentence) => sentence !== false)
