@@ -34,12 +34,16 @@ export function revokeGrantedMethod(port: NodePort): [string, UnaryMethod] {
       isComplete,
       isOutdated,
       spared,
-      remaining: [...grantorsNamed(port, request.by).keys()].reduce((sum, one) => sum + leaseCountOf(port, one), 0),
+      remaining: leasesGrantedBy(port, request.by),
       unattributed: leaseCountOf(port, null),
     };
     return Buffer.from(JSON.stringify(answer));
   };
   return [revokeGrantedCall.path, method];
+}
+
+function leasesGrantedBy(port: NodePort, by: string): number {
+  return [...grantorsNamed(port, by).keys()].reduce((sum, one) => sum + leaseCountOf(port, one), 0);
 }
 
 const hasNewKeys = (lease: Readonly<HeldLease>, { attachedUpTo = Infinity }: RevokeGranted) =>
@@ -66,10 +70,12 @@ function* nextBatch(
   request: RevokeGranted,
 ): Steps<{ batch: HeldLease[]; matching: number; spared: number }> {
   const grantors = grantorsNamed(port, request.by);
+  // Counting every match for every batch takes quadratic time, so it is done only if there can be too many.
+  const mustCountAll = request.unattributed !== 0 && leasesGrantedBy(port, request.by) > request.total;
   const batch: HeldLease[] = [];
   let [size, visited, matching, spared] = [0, 0, 0, 0];
   for (const lease of port.machine.leases.all()) {
-    if (lease.grantedAt > request.grantedUpTo) break;
+    if (lease.grantedAt > request.grantedUpTo || (size >= MAX_BATCH && !mustCountAll)) break;
     if (++visited % LEASES_PER_STEP === 0) yield;
     if (!grantors.has(lease.grantor.author)) continue;
     matching++;

@@ -29,13 +29,15 @@ export const revokeGrantedCall = {
     attachedUpTo: count.optional(),
     /** The maximum number of leases that may match. */
     total: count,
+    /** Leases whose grantor was unknown during the preview. */
+    unattributed: count.optional(),
   }),
   answer: z.object({
     revoked: count,
     isComplete: z.boolean(),
     /** Nothing was revoked, because the generation differs or more than `total` leases match. */
     isOutdated: z.boolean().optional(),
-    /** Leases that stay because they gained a key. */
+    /** Leases that stay because they gained a key. Exact only if `isComplete`. */
     spared: count.optional(),
     /** The client's leases that still exist, including those granted after `grantedUpTo`. */
     remaining: count,
