@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- provisioned`: a cluster as users run it, beside etcd without TLS between peers. The engine installs it
  * with default settings and stays attached. Every round starts new clusters and runs the rows in order, without a warm-up.
+ * Only one cluster runs at a time, because an idle Synod cluster and its console would take CPU time from etcd.
  *
  *   --etcd PATH      the etcd to compare with
  *   --only ROWS      create, first-list, fan-out, puts-256, puts-64, puts-16, single, sparse, sparse-watch, stale-reads or
@@ -60,11 +61,10 @@ export async function benchProvisioned(args: readonly string[]): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interruption.abort());
   const progress = (line: string) => process.stderr.write(`${line}\n`);
   const samples: Sample[] = [];
-  for (let round = 0; round < rounds; round++) {
+  const runs = Array.from({ length: rounds }, (_, round) => (round % 2 === 0 ? starts : starts.toReversed())).flat();
+  for (const start of runs) {
     await using cleanup = new AsyncDisposableStack();
-    const clusters: BenchCluster[] = [];
-    for (const start of starts) clusters.push(cleanup.adopt(await start(), (cluster) => cluster.close()));
-    if (round % 2 === 1) clusters.reverse();
+    const clusters: BenchCluster[] = [cleanup.adopt(await start(), (cluster) => cluster.close())];
     for (const [work, count] of new Map(rows.map((row) => [row.load, row.count]))) {
       interruption.signal.throwIfAborted();
       samples.push(...(await measureLoad({ clusters, progress }, { work, count, rounds: 1 })));
