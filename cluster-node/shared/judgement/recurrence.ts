@@ -4,7 +4,7 @@
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roughly } from '../contract/common/wording.ts';
-import { conditions } from './judge.ts';
+import { conditionNames, conditions } from './judge.ts';
 import type { Trouble } from './trouble.ts';
 
 const WINDOW_UNITS = 60;
@@ -20,7 +20,7 @@ const PLANNED_UNITS = 6;
 export const LONGEST_LOOK_MS = 2000;
 
 export interface Recurrence<T extends Trouble> {
-  /** As last seen, with words that say how often. */
+  /** As seen in its last spell, with words that say how often. */
   readonly trouble: T;
   readonly beganMsAgo: number;
   /** 0: it is there now. */
@@ -49,12 +49,13 @@ export class Recurrences<T extends Trouble> {
       const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
         ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
       );
+      const earlier = spells.at(-1)?.toMs === this.#lookedAtMs ? this.#kept.get(trouble.key)?.trouble : undefined;
       const spell = (spells.at(-1)?.toMs === this.#lookedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
       spell.toMs = nowMs;
       // A spell that is reported by itself begins the count again.
       const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > ripeAfterMs(trouble, unitMs) + LONGEST_LOOK_MS;
       this.#kept.set(trouble.key, {
-        trouble,
+        trouble: earlier && isRecoveryFrom(earlier, trouble) ? earlier : trouble,
         spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
       });
     }
@@ -107,10 +108,26 @@ function addsUp(trouble: Trouble): boolean {
   return isOutage(trouble) || trouble.kind === 'nodeDown';
 }
 
+/** A node that resumes has no contact with the leader at first. That does not say why it was away. */
+function isRecoveryFrom(earlier: Trouble, { condition }: Trouble): boolean {
+  const isRejoining = condition === 'nodeCutOff' || condition === 'nodeAstray';
+  return isRejoining && conditionNames.indexOf(earlier.condition) < conditionNames.indexOf(condition);
+}
+
+/** A spell can end before a frozen node is recognized as frozen, so short spells do not prove a network fault. */
+function pastOf({ condition, past }: Trouble): Trouble['past'] {
+  if (condition !== 'nodeCutOff') return past;
+  return {
+    title: past.title.replace(conditions.nodeCutOff.says[1], 'lost contact with the leader'),
+    text: 'Its process paused, or its network was interrupted.',
+  };
+}
+
 function reworded<T extends Trouble>(trouble: T, howOften: string): T {
+  const { title, text } = pastOf(trouble);
   const past = {
-    title: `${trouble.past.title} on several occasions`,
-    text: `${trouble.past.text} That happened ${howOften}.`,
+    title: `${title} on several occasions`,
+    text: `${text} That happened ${howOften}.`,
   };
   return { ...trouble, ...past, past };
 }

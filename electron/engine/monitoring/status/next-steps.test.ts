@@ -100,6 +100,11 @@ it.for([
   ['portUnavailable', { code: 'ENOTFOUND', address: 'db2.lan' }, /name db2.lan resolve/],
   ['diskFailed', { code: 'EFBIG' }, /LimitFSIZE/],
   ['accessDenied', { code: 'EACCES', path: '/data' }, /\/data .*chown/],
+  [
+    'accessDenied',
+    { code: 'EACCES', path: '/srv/n-00000002/data/synced' },
+    /\(synod, .*all of \/srv\/n-00000002\/data \(chown/,
+  ],
 ] as const)('shows a crash loop as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
   const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
   const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));

@@ -6,6 +6,7 @@ import {
   type SystemError,
   systemErrorInWords,
 } from '../../../../cluster-node/shared/contract/common/system-error.ts';
+import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 
 /** A service's state, the end of a run, or an alarm. */
@@ -26,11 +27,18 @@ interface Words {
   readonly mend: (names: Names, error: Partial<SystemError>) => string;
 }
 
+/** The error names only the first file that the node could not use. */
+function dataAround(path: string | undefined): string {
+  if (path === undefined) return 'the whole data directory';
+  const [directory] = /^.*\/n-[a-z0-9]{8}\/data(?=\/|$)/.exec(path) ?? [];
+  return directory ? `all of ${directory}` : `${path} and the rest of its data`;
+}
+
 const words = {
   accessDenied: {
     what: 'use the data directory, because permission is denied',
-    mend: ({ node, host }, { code, path = 'the data directory' }) =>
-      `On ${host}, make sure that the user who runs ${node} owns and can read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''}), and can enter every parent directory (check with namei -l)`,
+    mend: ({ node, host }, { code, path }) =>
+      `On ${host}, make sure that the user who runs ${node} (${SYSTEM_USER}, for a system service) owns and can read and write ${dataAround(path)} (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''}), and can enter every parent directory (check with namei -l)`,
   },
   readOnly: {
     what: 'write, because the file system is read-only',

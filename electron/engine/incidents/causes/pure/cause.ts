@@ -67,6 +67,8 @@ export interface Cause {
   readonly brief: (nodes: string) => string;
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
+  /** It can keep requests from reaching a node, and no node records those. */
+  readonly losesRequests?: true;
   /** It also happens regularly in a healthy cluster, so it may fall within an effect by chance. */
   readonly isRoutine?: true;
   /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */

@@ -31,6 +31,9 @@ export function deletionInWords(deletion: MassDeletion): string {
   const { prefix, stamp, fromRevision, toRevision } = deletion;
   const revisions =
     fromRevision === toRevision ? `revision ${toRevision}` : `revisions ${fromRevision} to ${toRevision}`;
-  const by = stamp === null ? '; the author is not recorded' : ` by ${authorName(stamp.author)}`;
+  // All expiries count as one author, and the stamp is that of the first.
+  const isSeries = stamp?.author.kind === 'expiry' && fromRevision !== toRevision;
+  const by =
+    stamp === null ? '; the author is not recorded' : ` by ${isSeries ? 'lease expiry' : authorName(stamp.author)}`;
   return `${deletedKeys(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
 }

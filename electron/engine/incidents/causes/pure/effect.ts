@@ -4,7 +4,7 @@ import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/shared/contract
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { Evidence } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { type Found, nodeSeries, weights } from './cause.ts';
+import { type Found, type Named, nodeSeries, weights } from './cause.ts';
 import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample } from './facts.ts';
 import {
   contains,
@@ -29,6 +29,8 @@ const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
 /** Fewer timeouts may be those of a client with a short deadline. */
 const MIN_TIMEOUTS = { count: 10, ms: 10_000 };
+/** While packets are lost, TCP backs off, so a node learns of timeouts in bursts up to this far apart. */
+const BACKOFF_MS = 30_000;
 /** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
 const WEIGHED_MS = 60_000;
 
@@ -51,12 +53,34 @@ const timesOf = (facts: IndexedFacts, period: Period & Pick<Effect, 'again'>) =>
 export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
   `${effect.text} ${timesOf(facts, effect)}${effect.failing ? `, and some requests failed ${timesOf(facts, effect.failing)}` : ''}`;
 
+/** Whether a cause that loses requests outlasted the recorded effect, so that the end of the effect is unknown. */
+export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =>
+  reasons.some(
+    ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
+  );
+
+type CausePeriod = Period & Partial<Pick<Named, 'cause'>>;
+
+function timeoutsDuringLoss({ nodes }: IndexedFacts, causes: readonly CausePeriod[]): Period[] {
+  return causes
+    .filter(({ cause }) => cause?.losesRequests)
+    .flatMap((loss) =>
+      episodesOf(
+        nodes.flatMap(({ samples }) => during(samples, loss).filter(timedOut)),
+        BACKOFF_MS,
+      ),
+    )
+    .filter(({ parts }) => total(parts, timedOut) >= MIN_TIMEOUTS.count);
+}
+
+const timedOut = ({ timedOutCalls }: Sample) => timedOutCalls;
+
 /** Adds the failures that adjoin the effect while its causes last. A new leader, for example, does not help the clients of a starved node. */
-export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly Period[]): Effect {
+export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly CausePeriod[]): Effect {
   if (effect.isHarm) return effect;
   // Failures that continue after the period must not appear to end with it.
   const recorded = { ...facts, samples: facts.nodes.flatMap(({ samples }) => samples) };
-  const failing = episodesOf([...failures(recorded), ...timeouts(recorded)]);
+  const failing = episodesOf([...failures(recorded), ...timeouts(recorded), ...timeoutsDuringLoss(facts, causes)]);
   const attributable = whenAtLeast(2, [...failing, ...episodesOf(causes)]);
   const whole = episodesOf([effect, ...attributable], PATIENCE_MS).find(({ parts }) => parts.includes(effect));
   if (!whole || lengthOf(whole) - lengthOf(effect) <= 2 * PATIENCE_MS) return effect;
@@ -218,9 +242,8 @@ function failures(facts: IndexedFacts): Effect[] {
 
 /** A request whose client has given up shows neither in the commit latency nor as a failed write. */
 export function timeouts(facts: IndexedFacts): Effect[] {
-  const count = ({ timedOutCalls }: Sample) => timedOutCalls;
-  return episodesOf(facts.samples.filter(count), PATIENCE_MS)
-    .filter((episode) => lengthOf(episode) >= MIN_TIMEOUTS.ms && total(episode.parts, count) >= MIN_TIMEOUTS.count)
+  return episodesOf(facts.samples.filter(timedOut), PATIENCE_MS)
+    .filter((episode) => lengthOf(episode) >= MIN_TIMEOUTS.ms && total(episode.parts, timedOut) >= MIN_TIMEOUTS.count)
     .map((episode) => ({
       ...periodOf(episode),
       text: 'Some requests timed out',

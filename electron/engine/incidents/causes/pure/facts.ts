@@ -99,6 +99,8 @@ function reportsOf({ nodeId, samples }: NodeRecording, about: number): Report[] 
   });
 }
 
+export const isUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
+
 /** Whether the node was down at that time, or only just back. */
 export function wasAway(node: NodeFacts, period: Period): boolean {
   return during(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0;

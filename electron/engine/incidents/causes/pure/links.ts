@@ -47,6 +47,8 @@ const OWN_CUT_MS = 3000;
 const COMMON_RATIO = 0.85;
 /** A round trip of this length is slow on any link. */
 export const SLOW_TRIP_MS = 250;
+/** A saturated or lossy link can deliver nothing for this long between late heartbeats. */
+export const MAX_SILENCE_MS = 10_000;
 /** A queue fills if the round trip grows by this factor in two samples in a row. */
 const FILLING_RATIO = 1.2;
 
@@ -166,8 +168,11 @@ export function interruptions(facts: IndexedFacts) {
 
 const knownInterruptions = new WeakMap<IndexedFacts, ReturnType<typeof findInterruptions>>();
 
+/** After a silence of this length, a heartbeat is late. */
+export const lateAfterMs = ({ heartbeatMs }: IndexedFacts) => heartbeatMs + Math.max(heartbeatMs, RESEND_MS);
+
 function findInterruptions(facts: IndexedFacts) {
-  const limitMs = facts.heartbeatMs + Math.max(facts.heartbeatMs, RESEND_MS);
+  const limitMs = lateAfterMs(facts);
   const isBad = (report: Report, pauseMs: number) =>
     (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
   // A cut is a single silence that spans the episode, apart from its first and last sample.

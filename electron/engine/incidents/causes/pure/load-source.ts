@@ -103,14 +103,17 @@ export const requestRate = ({ rows }: Source, period: Period) =>
   (total(rows, rankings.calls) * 1000) / lengthOf(period);
 
 const METHOD_FIXES = new Map([
-  ['Auth/Authenticate', 'check its password, and make it reuse its token and wait before it retries'],
+  ['Auth/Authenticate', 'make it reuse its token and wait before it retries'],
   ['Maintenance/Snapshot', 'make it take snapshots less often and one at a time, and wait before it retries'],
 ]);
 
 /** What to change in a client, if most of the traffic uses a method to which the general advice does not apply. */
 export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): string | undefined {
   const main = methods.find((row) => by(row) > total(methods, by) / 2);
-  return main && METHOD_FIXES.get(main.method);
+  const fix = main && METHOD_FIXES.get(main.method);
+  const hasWrongPassword =
+    main?.method === 'Auth/Authenticate' && (main.calls.unauthenticated ?? 0) > (main.calls.ok ?? 0);
+  return hasWrongPassword ? `check its password, and ${fix}` : fix;
 }
 
 /** A tenth of the rate at which it was served. `fix` continues "Then". */

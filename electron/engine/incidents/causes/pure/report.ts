@@ -13,7 +13,7 @@ import { capitalized } from '../../../../contract/post-mortem.ts';
 import { type Named, nodeSeries } from './cause.ts';
 import { trafficIn } from './culprits.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
-import { commitMs, type Effect, usualCommitMs } from './effect.ts';
+import { commitMs, type Effect, mayHaveLastedLonger, usualCommitMs } from './effect.ts';
 import { type IndexedFacts, type Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { spareHandshakes } from './refusals.ts';
@@ -61,7 +61,7 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
         : (titleOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts)) ?? otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
-    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, effect).slice(hasOwnDuration ? 0 : 1),
+    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1),
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
   };
@@ -93,7 +93,7 @@ function titleOf(effect: Effect | null, causes: readonly string[], isPartial: bo
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Period, effect: Effect | null): Report['figures'] {
+function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Findings): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
@@ -101,16 +101,16 @@ function figuresOf(facts: IndexedFacts, period: Period, effect: Effect | null): 
   const meanwhile = writesPerSecond(facts, period);
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
   const isPartial = isPartlyUnrecorded(facts, period);
+  const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
+  const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
   const lasting = (label: string, one: Period, note = '') => ({
     label,
-    value: `${facts.isCut(one) ? 'over ' : ''}${lasted(one)}`,
-    note: facts.goesOn(one) ? 'so far' : note,
+    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${lasted(one)}`,
+    note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
   const figures = [
-    outage && !effect?.impact
-      ? outage
-      : lasting(effect ? 'Clients affected for' : 'Duration', period, isPartial ? 'records are incomplete' : ''),
+    outage && !effect?.impact ? outage : lasting(effect ? 'Clients affected for' : 'Duration', period),
     ...failuresOf(samples, samplesWithin(facts, period)),
     {
       label: 'Writes per second',

@@ -3,8 +3,8 @@ import type { Report } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { capitalized } from '../../../../contract/post-mortem.ts';
 import type { Named } from './cause.ts';
-import { commitMs, type Effect, timeouts } from './effect.ts';
-import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';
+import { commitMs, type Effect, mayHaveLastedLonger, timeouts } from './effect.ts';
+import { type IndexedFacts, isUnread, type NodeFacts, type Sample } from './facts.ts';
 import { during, endingAt, episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest } from './statistics.ts';
@@ -73,7 +73,11 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
         ]
       : []),
     ...ends.slice(0, 1),
-    ...outcomeOf(facts, effect && { ...effect, ...effect.impact }, whole).map(afterElection),
+    ...outcomeOf(
+      facts,
+      effect && !mayHaveLastedLonger(effect, all) ? { ...effect, ...effect.impact } : null,
+      whole,
+    ).map(afterElection),
     ...repeats
       .filter((_, at) => at === 0 || at >= repeats.length - 2)
       .map((one) => line('cause', one.fromUnixMs, clauseOf(one))),
@@ -93,6 +97,8 @@ function endOf(facts: IndexedFacts, one: Named): Line[] {
   if (facts.goesOn(one) || facts.isCut(endingAt(one.toUnixMs, 0)) || lengthOf(one) < NEAR_MS) return [];
   const what = one.fault ? 'the fault ended' : one.strength?.isDown ? `${namesOf(one.nodes)} started again` : null;
   const brief = one.cause.brief(namesOf(one.nodes) || 'the nodes');
+  if (what === null && one.nodes.some(isUnread))
+    return [line('event', one.toUnixMs, `the cause (${brief}) was last observed`)];
   return [
     line(
       'recovery',

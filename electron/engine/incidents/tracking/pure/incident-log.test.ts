@@ -162,3 +162,23 @@ it('keeps an outage however often a minor problem recurs', () => {
   expect(kept).toHaveLength(501);
   expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
 });
+
+it('keeps the number of an incident when a later one takes over one of its symptoms', () => {
+  expect(after(['nodeDown', first, 10, 30], ['slowCommits', orders, 28, 44], ['noQuorum', orders, 40, 60])).toEqual([
+    '2 orders had no quorum 40-60; orders committed slowly',
+    '1 node-1 of orders was down 10-30',
+  ]);
+});
+
+it.each([
+  ['nodeFrozen', 'was frozen'],
+  ['nodeCutOff', 'lost contact with the leader'],
+] as const)('does not blame the network for short spells that begin as %s', (condition, words) => {
+  const spells = Array.from({ length: 12 }, (_, at): Spell[] => [
+    [condition, first, 20 * at + 10, 20 * at + 11],
+    ['nodeCutOff', first, 20 * at + 12, 20 * at + 12],
+  ]).flat();
+  expect(watch(new IncidentLog(), spells, [0, 235]).incidents[0]?.title).toBe(
+    `node-1 of orders ${words} on several occasions`,
+  );
+});

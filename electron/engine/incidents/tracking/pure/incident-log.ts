@@ -57,12 +57,16 @@ export class IncidentLog {
     this.incidents = groups.map(({ incident }) => incident);
   }
 
-  /** If a group splits, the worse part keeps the number. New numbers follow the order of time. */
+  /** If a group splits, the part that named the incident keeps the number, or else the worse part. New numbers follow the order of time. */
   #numbered(groups: readonly Group[]): Group[] {
     const numbers = new Map<Group, number>();
     const taken = new Set<number>();
+    const byWorst = new Map(groups.map((group) => [group[0].incidentId, group]));
+    const owners = new Map([...this.#worst].map(([number, { incidentId }]) => [number, byWorst.get(incidentId)]));
     for (const group of groups) {
-      const free = group.flatMap((one) => numberOf(one) ?? []).filter((number) => !taken.has(number));
+      const free = group
+        .flatMap((one) => numberOf(one) ?? [])
+        .filter((number) => !taken.has(number) && (owners.get(number) ?? group) === group);
       if (free.length === 0) continue;
       numbers.set(group, Math.min(...free));
       taken.add(Math.min(...free));

@@ -349,3 +349,11 @@ test.each([
     record(second, second === 30 ? burst : [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
   expect(explain(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
 });
+
+test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcome) => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: 900, [outcome]: 100 } })]);
+  const step = explain(facts).causes[0]?.nextStep;
+  expect(step).toContain('reuse its token');
+  expect(step?.includes('password')).toBe(outcome !== 'ok');
+});

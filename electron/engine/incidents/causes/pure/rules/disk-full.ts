@@ -12,6 +12,8 @@ import { percent } from '../words.ts';
 const NO_SPACE_RATIO = 0.995;
 /** The writes that fill a disk also slow it down, so growth of this size within this time is part of the cause. */
 const FILLING = { ratio: 0.01, ms: 60_000 };
+/** Growth before a pause of this length had another reason. */
+const PAUSE_MS = 15_000;
 
 const mend = ({ hostName }: NodeFacts) =>
   advice(`Free up space on the data disk of ${hostName}, but do not delete anything in the data directory.`, {
@@ -53,11 +55,20 @@ export const diskFull: Cause = {
 
 const usedRatio = ({ diskUsedRatio }: Sample) => diskUsedRatio ?? 0;
 
+function sinceLastPause(samples: readonly Sample[]): Sample[] {
+  const last = samples.findLastIndex((sample) => {
+    const earlier = samples.findLast(({ toUnixMs }) => toUnixMs <= sample.toUnixMs - PAUSE_MS);
+    const ratio = usedRatio(sample);
+    return earlier && ratio > 0 && ratio < Math.min(NO_SPACE_RATIO - FILLING.ratio, usedRatio(earlier) + FILLING.ratio);
+  });
+  return samples.slice(Math.max(0, last));
+}
+
 /** The disk ran out of space, but the log could still write to the space that it had allocated. */
 function filledUp(node: NodeFacts): Found[] {
   const { samples, reports, name, hostName } = node;
   return episodesOf(samples.filter((sample) => usedRatio(sample) >= NO_SPACE_RATIO)).flatMap((episode) => {
-    const [first, ...later] = during(samples, endingAt(episode.fromUnixMs + 1, FILLING.ms));
+    const [first, ...later] = sinceLastPause(during(samples, endingAt(episode.fromUnixMs + 1, FILLING.ms)));
     if (!first?.diskUsedRatio || usedRatio(first) >= NO_SPACE_RATIO) return [];
     const { fromUnixMs } = later.find((sample) => usedRatio(sample) >= usedRatio(first) + FILLING.ratio) ?? episode;
     // The flight record stops until there is space again.

@@ -9,6 +9,7 @@ import { probesOf } from '../refusals.ts';
 export const largePacketsLost: Cause = {
   title: 'Large packets lost (MTU)',
   brief: (nodes) => `large packets of ${nodes} lost`,
+  losesRequests: true,
   find: (facts) =>
     interruptions(facts)
       .filter(({ stuck }) => stuck.length > 0)

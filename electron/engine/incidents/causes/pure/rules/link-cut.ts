@@ -11,8 +11,9 @@ import {
   placeOf,
   reportsIn,
   signOfInterruption,
+  SLOW_TRIP_MS,
 } from '../links.ts';
-import { during, lengthOf, periodOf } from '../periods.ts';
+import { during, endingAt, lengthOf, periodOf } from '../periods.ts';
 import { median } from '../statistics.ts';
 import { duration } from '../words.ts';
 
@@ -20,6 +21,18 @@ import { duration } from '../words.ts';
 const UNREAD_MS = 4000;
 /** A node that keeps pausing for this long can lose its connections and be too slow to establish new ones. */
 const STALLING_MS = 250;
+/** A new connection, or a burst of data, can delay heartbeats by this many round trips. */
+const DELAY_TRIPS = 4;
+const SURROUNDING_MS = 10_000;
+
+/** The link was so slow before and after the silence that a few round trips account for it. */
+function isOnlyDelayed(link: LinkEpisode): boolean {
+  const reports = link.sender.reports.filter(({ by }) => by === link.receiver.nodeId);
+  const limitMs = Math.max(SLOW_TRIP_MS, longestSilenceMs(link) / DELAY_TRIPS);
+  return [link.fromUnixMs, link.toUnixMs + SURROUNDING_MS].every(
+    (end) => (median(during(reports, endingAt(end, SURROUNDING_MS)), ({ roundTripMs }) => roundTripMs) ?? 0) >= limitMs,
+  );
+}
 
 const hasStallingEnd = (link: LinkEpisode) =>
   [link.sender, link.receiver].some(
@@ -39,7 +52,7 @@ export const linkCut: Cause = {
   brief: (nodes) => `network cut at ${nodes}`,
   find: (facts) =>
     interruptions(facts)
-      .filter(({ cut, stuck }) => cut.length > 0 && stuck.length === 0)
+      .filter(({ cut, stuck }) => stuck.length === 0 && cut.some((link) => !isOnlyDelayed(link)))
       .map(({ cut, ...period }) => {
         const { nodes, words } = placeOf(cut);
         const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));

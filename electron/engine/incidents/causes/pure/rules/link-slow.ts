@@ -1,20 +1,16 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
-import { type IndexedFacts, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
-import { badEpisodes, checkLinks, type LinkEpisode, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
+import { type IndexedFacts, isUnread, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
+import { badEpisodes, checkLinks, type LinkEpisode, linksOf, MAX_SILENCE_MS, placeOf, SLOW_TRIP_MS } from '../links.ts';
 import { during, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
 import { highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration, namesOf } from '../words.ts';
 
 const SLOW_MS = { atLeast: 30, atMost: SLOW_TRIP_MS };
 const LASTING_MS = 2500;
-/** A saturated link can deliver nothing for this long between late heartbeats. */
-const MAX_SILENCE_MS = 10_000;
 
 const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;
-
-const isUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
 
 /** A slow link also keeps the console from reading the sender's record. Late heartbeats prove that the sender runs. */
 function seenFromOneEnd({ sender, receiver, reports }: ReturnType<typeof linksOf>[number]): LinkEpisode[] {

@@ -13,6 +13,7 @@ const LEAST_FINDINGS = 2;
 export const packetsCorrupted: Cause = {
   title: 'Packets corrupted',
   brief: (nodes) => `packets of ${nodes} corrupted`,
+  losesRequests: true,
   find: (facts) => {
     const found = flawsOf(facts).flatMap((one) =>
       one.flaw === 'corrupted' ? { ...one, ...widened(one, RECONNECT_MS) } : [],

@@ -36,7 +36,7 @@ export const unheard: Cause = {
                     `Check that ${node.hostName} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${node.name}.`,
                     { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
                   ),
-            symptomOf: ['faultInjected', 'linkSlow'],
+            symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
             evidence: [
               inChart(
                 episode,

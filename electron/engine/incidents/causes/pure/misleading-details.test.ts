@@ -1,0 +1,50 @@
+import { beforeEach, expect, test } from 'vitest';
+import { deletionInWords } from './deletions.ts';
+import { explain } from './explain.ts';
+import { at, calmDown, facts, named, node } from './records-under-test.ts';
+
+beforeEach(calmDown);
+
+const reportsAbout = (slot: number, from: number, to: number) =>
+  facts.nodes.flatMap(({ samples }) =>
+    samples.slice(from, to).flatMap(({ peers }) => peers.filter(({ memberSlot }) => memberSlot === slot)),
+  );
+
+test.each([
+  [0, 'at least 4 s'],
+  [6, 'at least 22 s'],
+])('the effect has no known end while packets are lost, with bursts of %i timeouts', (timedOutCalls, value) => {
+  for (const report of reportsAbout(2, 21, 55)) report.lostHeartbeats = 4;
+  for (const { samples } of facts.nodes)
+    for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
+  for (const second of [24, 33, 42]) Object.assign(node(2).samples[second] ?? {}, { timedOutCalls });
+  const { report } = explain(facts);
+  expect(report?.figures[0]).toMatchObject({ value, note: 'lost requests are not recorded' });
+  expect(JSON.stringify(report?.timeline)).not.toContain('effect on clients ended');
+});
+
+test.each([
+  [600, 'linkSlow 2'],
+  [1, 'linkCut 2'],
+])('a short silence between round trips of %i ms is %s', (roundTripMs, cause) => {
+  for (const report of reportsAbout(2, 18, 40)) report.roundTripMs = roundTripMs;
+  for (const report of reportsAbout(2, 28, 29)) Object.assign(report, { heartbeats: 0, silentMs: 1200 });
+  expect(named()).toEqual([cause]);
+});
+
+test('a full disk is not dated from earlier growth that had stopped', () => {
+  for (const sample of node(2).samples.slice(5)) sample.diskUsedRatio = 0.45;
+  for (const sample of node(2).samples.slice(31)) sample.diskUsedRatio = 0.8;
+  for (const sample of node(2).samples.slice(35)) sample.diskUsedRatio = 1;
+  expect(explain(facts).causes).toMatchObject([{ cause: 'diskFull', fromUnixMs: at(30) }]);
+});
+
+test.each([
+  [7, 'by expiry of lease 00000000000000ab.'],
+  [900, 'by lease expiry.'],
+])('keys that expired in revisions 7 to %i were deleted %s', (toRevision, words) => {
+  const stamp = { atUnixMs: 0, author: { kind: 'expiry', lease: '00000000000000ab' } } as const;
+  expect(deletionInWords({ keys: 900, isAtLeast: false, prefix: '', fromRevision: 7, toRevision, stamp })).toContain(
+    words,
+  );
+});
