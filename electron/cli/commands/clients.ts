@@ -131,8 +131,9 @@ function section({ title, headers, rows }: ClientTable): Lines[] {
   return rows.length === 0 ? [] : [[title, grid(headers, rows)]];
 }
 
-function nothingKnown({ notKnown }: TrafficReport, isLive: boolean): CommandFailure {
-  const message = ['No node could report which clients sent it requests.', ...notKnown].join(' ');
+function nothingKnown({ notKnown, fromUnixMs, toUnixMs }: TrafficReport, isLive: boolean): CommandFailure {
+  const when = isLive ? '' : ` from ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}`;
+  const message = [`No node could report which clients sent it requests${when}.`, ...notKnown].join(' ');
   const nextStep = isLive
     ? 'To read the requests to stopped nodes from their flight records, add --from 15m.'
     : 'Choose a later period, or omit --from to see the last minute.';

@@ -40,7 +40,7 @@ export async function previewRevocation(
       renewed > 0 && `This includes ${leaseCount(renewed)} renewed at least once, which may still be in use.`,
       lockKeys > 0 &&
         `This deletes ${keyCount(lockKeys)} used by locks or elections. A holder that is still running may keep working at the same time as the next holder.`,
-      total > 0 && 'The client is not stopped, and can grant new leases. A revocation cannot be undone.',
+      total > 0 && 'A revocation does not prevent the client from granting new leases, and cannot be undone.',
       total > 0 &&
         attachedUpTo === undefined &&
         'Until the nodes are upgraded, keys that are attached to these leases after this preview are also deleted.',
