@@ -17,8 +17,13 @@ test.for([
   const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
   for (let ID = 1n; ID <= LEASES; ID++) await port.propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
   const leases = [...port.machine.leases.all()];
-  const visit = vi.fn((lease: (typeof leases)[number]) => lease);
-  vi.spyOn(port.machine.leases, 'all').mockReturnValueOnce(leases.values().map(visit));
+  const visit = vi.fn();
+  vi.spyOn(port.machine.leases, 'all').mockImplementationOnce(function* () {
+    for (const lease of leases) {
+      visit();
+      yield lease;
+    }
+  });
   const [, revoke] = revokeGrantedMethod(port);
   const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo, total, unattributed }));
   await revoke(request, { caller, counted: {}, timeoutMs: 1000 } as unknown as Call);
