@@ -40,7 +40,8 @@ function ActionDialogOf({ action }: { action: Action }) {
       order={destroys ? { ...action, confirmName: name } : action}
       preview={{
         ask: calls.actions.preview.call,
-        follows: 'cluster',
+        // A refresh would extend the consent to a limit that another operator has set in the meantime.
+        ...(action.kind !== 'clientUnlimit' && { follows: 'cluster' }),
         busy: 'Computing the consequences…',
         render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {

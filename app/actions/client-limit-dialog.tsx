@@ -4,6 +4,7 @@ import {
   limitRateSchema,
   MAX_LIMIT_RATE,
   MAX_LIMIT_TTL_MS,
+  MAX_SELECTOR_LENGTH,
   MIN_LIMIT_TTL_MS,
 } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import type { Action } from '../../electron/contract/actions.ts';
@@ -54,6 +55,11 @@ export function ClientLimitDialog({ action }: { action: Extract<Action, { kind: 
           label="Client"
           className="col-span-full"
           hint="A user, a certificate's common name, an IP address, or “NAME at ADDRESS”."
+          problem={
+            clientField.value.trim().length > MAX_SELECTOR_LENGTH
+              ? `Enter at most ${MAX_SELECTOR_LENGTH} characters.`
+              : null
+          }
           {...clientField}
         />
         <TextField

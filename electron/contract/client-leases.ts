@@ -24,6 +24,8 @@ export type RevocationPreview = z.infer<typeof revocationPreviewSchema>;
 const progressSchema = z.object({
   revocationId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
   revoked: count,
+  /** The response to a batch was lost, so `revoked` may not include that batch. */
+  isLowerBound: z.boolean().default(false),
   /** The client's leases that still exist, including those granted after the preview. */
   remaining: count,
   isComplete: z.boolean(),

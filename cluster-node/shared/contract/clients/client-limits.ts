@@ -6,9 +6,10 @@ export const MIN_LIMIT_TTL_MS = 1000;
 export const MAX_LIMIT_TTL_MS = 7 * 86_400_000;
 export const MAX_LIMIT_RATE = 1_000_000;
 export const MAX_CLIENT_LIMITS = 100;
+export const MAX_SELECTOR_LENGTH = 200;
 
 /** One of the texts of `selectorsOf`. */
-export const clientSelectorSchema = z.string().min(1).max(200);
+export const clientSelectorSchema = z.string().min(1).max(MAX_SELECTOR_LENGTH);
 /** Requests per second in the whole cluster. 0 blocks the client. */
 export const limitRateSchema = z.number().int().min(0).max(MAX_LIMIT_RATE);
 

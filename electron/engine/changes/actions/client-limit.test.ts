@@ -43,6 +43,28 @@ test.each([
 
 const limiting = { ...action, kind: 'clientLimit', rate: 5, durationMs: 60_000 } as const;
 
+test.each([
+  ['shop', 'shop at 10.0.0.7', 5, true],
+  ['10.0.0.7', 'shop at 10.0.0.7', 5, true],
+  ['shop at 10.0.0.7', 'shop', 5, true],
+  ['shop', 'shop at 10.0.0.7', 0, false],
+  ['shop at 10.0.0.8', 'shop at 10.0.0.7', 5, false],
+  ['shop', 'shop', 5, false],
+])('with %s blocked, limiting %s to %i warns that the block stays: %s', async (blocked, client, rate, warns) => {
+  const order = { ...limiting, client, rate };
+  const nodes = new ScriptedCluster(blocking([blocked]));
+  vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
+  const { warnings } = consequenceOf(observedExample(blocking([blocked])), order);
+  const [step] = stepsOf(nodes.status(), order);
+  const run = { signal: new AbortController().signal } as OperationRun;
+  for (const text of [warnings, await step?.run({ nodes } as unknown as ActionPort, run)])
+    expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
+});
+
+test('the preview of a removal shows the limit', () => {
+  expect(consequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
+});
+
 test.each([action, limiting])('$kind does not end a limit that was set after its preview', (order) => {
   const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
     const now = observedExample(current);

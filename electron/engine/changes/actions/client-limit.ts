@@ -2,6 +2,7 @@
 import { clientName, isConsole, selectorsOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   type ActiveLimit,
+  describeLimit,
   formatLimit,
   type LimitOrder,
   MAX_CLIENT_LIMITS,
@@ -39,6 +40,7 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
         .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
+      ...stricterLimits(status, { client, rate }),
     ],
     runs: onEachNode(status, `${client} is ${formatLimit(rate)}${rate === 0 ? '' : ' across all nodes'}`),
     replacesLimit: limitOn(status, client),
@@ -66,10 +68,9 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
     const limited = limitsOf(status).map((limit) => limit.client);
     const others = limited.filter((one) => one !== client);
     // Removing "shop" would otherwise succeed while "shop at 10.0.0.7" stays blocked, and vice versa.
-    const meant = limited.includes(client)
-      ? []
-      : others.filter((one) => isPartOf(client, one) || isPartOf(one, client));
+    const meant = limited.includes(client) ? [] : others.filter((one) => areNested(client, one));
     const cluster = status.cluster.name;
+    const current = limitOn(status, client);
     return {
       refusals: [
         ...unreachable(status),
@@ -78,11 +79,11 @@ export const clientUnlimit: ActionKind<ActionOf<'clientUnlimit'>> = {
         ),
       ],
       warnings: [
-        ...(limited.includes(client) ? [] : [`No node reports a limit on "${client}".`]),
+        current ? `Currently, ${describeLimit(current)}` : `No node reports a limit on "${client}".`,
         ...(others.length === 0 ? [] : [stayInEffect(others)]),
       ],
       runs: onEachNode(status, `remove the limit on ${client}`),
-      replacesLimit: limitOn(status, client),
+      replacesLimit: current,
       undo: 'Set the limit again.',
       after: connectivityNow(status),
     };
@@ -106,6 +107,7 @@ const stayInEffect = (clients: readonly string[]) =>
   `Other limits stay in effect: ${listed(clients.map((one) => `"${one}"`))}.`;
 const isPartOf = (part: string, selector: string) =>
   part.split(' ').every((word) => selector.split(' ').includes(word));
+const areNested = (a: string, b: string) => isPartOf(a, b) || isPartOf(b, a);
 const limitsOf = ({ members }: ClusterStatus) => limitsIn(members.map(({ sample }) => sample?.serving));
 const limitOn = (status: ClusterStatus, client: string) =>
   limitsOf(status).find((limit) => limit.client === client) ?? null;
@@ -134,12 +136,25 @@ function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
 }
 
 /** Samples list only the busiest clients and the largest holders. */
-function describeMatches({ members }: ClusterStatus, selector: string): string {
+function knownMatches({ members }: ClusterStatus, selector: string) {
   const seen = members.flatMap(({ sample }) => [
     ...(sample?.clients?.top ?? []),
     ...(sample?.serving?.largeHolders ?? []),
   ]);
-  const names = new Set(seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector)).map(clientName));
+  return seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector));
+}
+
+/** A request must pass every limit that matches its client, so a limit under another name cannot relax one. */
+function stricterLimits(status: ClusterStatus, { client, rate }: Pick<LimitOrder, 'client' | 'rate'>): string[] {
+  const aliases = new Set(knownMatches(status, client).flatMap(selectorsOf));
+  return limitsOf(status)
+    .filter((limit) => limit.client !== client && limit.rate < rate)
+    .filter((limit) => areNested(limit.client, client) || aliases.has(limit.client))
+    .map((limit) => `A stricter limit still applies to clients that match both names: ${describeLimit(limit)}`);
+}
+
+function describeMatches(status: ClusterStatus, selector: string): string {
+  const names = new Set(knownMatches(status, selector).map(clientName));
   return names.size === 0
     ? `None of the busiest clients of the last minute matches "${selector}". Check the name in the list of clients.`
     : `Among the busiest clients, it applies to ${listed([...names].slice(0, MAX_NAMED_CLIENTS))}.`;
@@ -184,6 +199,7 @@ async function send(
     if (confirming(after).some((one) => one.nodeId === nodeId)) return [];
     return `${name} has not confirmed the change; it will receive the change when it connects to a peer.`;
   });
+  notes.unshift(...stricterLimits(after, order));
   // Samples lag behind the nodes, so the consent cannot cover a limit that was set within the last moment.
   const isUnseen = (limit: ActiveLimit) =>
     (ttlMs === 0 || !isOwn(limit)) && limit.version !== limitOn(before, client)?.version;

@@ -52,6 +52,14 @@ it('revokes what the preview showed, and names the leases that stay', async () =
   expect(store.audit.at(-1)).toMatchObject({ kind: 'leaseRevoke', why: 'leak', result: 'succeeded', outcome });
 });
 
+it('accounts for leases that ended after the preview', async () => {
+  const { as, preview, revoke } = await leaking(3);
+  const shown = await preview('api');
+  as('api').revoke(2n);
+  const { outcome } = await revoke(shown);
+  expect(outcome).toBe('Revoked 2 leases of api. The preview showed 3 leases; the rest no longer exist.');
+});
+
 it('revokes a lease that is renewed before every entry', async () => {
   const { node, preview, revoke, left } = await leaking(2);
   const propose = node.propose.bind(node);
@@ -145,4 +153,27 @@ it('says how far it got when the majority is lost', async () => {
   const fail = () => Boolean((node.failure = new NodeUnavailableError('timeout', true)));
   await expect(revoke(await preview('api'), fail)).rejects.toThrow('Revoked 4,096 of 5,000 leases.');
   expect(audit.at(-1)).toMatchObject({ result: 'unknown' });
+});
+
+it('reports a lower bound if the response to a batch was lost', async () => {
+  const { node, parts, preview, left } = await leaking(5000);
+  const nodesFor: typeof parts.nodesFor = async (asked) => ({
+    ...(await parts.nodesFor(asked)),
+    isWorking: () => true,
+  });
+  const leases = createRouterClient(leaseHandlers({ ...parts, nodesFor }));
+  const { plan } = await preview('api');
+  vi.spyOn(node, 'propose').mockImplementationOnce(async (...call) => {
+    await node.propose(...call);
+    throw new NodeUnavailableError('timeout', true);
+  });
+  const { outcome } = await runRevocation(
+    (step) => leases.revokeBy(step),
+    { clusterId, plan, why: null },
+    () => true,
+  );
+  expect(outcome).toBe(
+    'Revoked at least 904 leases of api. The preview showed 5,000 leases; the rest no longer exist.',
+  );
+  expect(left()).toEqual([-1n]);
 });

@@ -62,7 +62,9 @@ export async function revocationStep(
   const nodes = await nodesFor({ ...step, why: why ?? title });
   const { revocationId, revoked: revokedBefore } = before ?? { revocationId: newId('a'), revoked: 0 };
   const about = { operationId: revocationId, kind: 'leaseRevoke', title, cluster: nodes.cluster, why };
-  const standing = (revoked: number) => `Revoked ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
+  let isLowerBound = before?.isLowerBound ?? false;
+  const verb = () => (isLowerBound ? 'Revoked at least' : 'Revoked');
+  const standing = (revoked: number) => `${verb()} ${revoked.toLocaleString('en-US')} of ${leaseCount(plan.total)}.`;
   if (before === null) audit.progress(about, { result: 'unknown', outcome: standing(0) });
   const fail = (facts: FailureFacts, cause?: unknown): never => {
     const error = new FailureError(facts, { cause });
@@ -71,7 +73,7 @@ export async function revocationStep(
     throw error;
   };
   const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
-  const { value } = await askLeader({ ...nodes, mayChange: true, check }, (client) =>
+  const { value, isRepeated } = await askLeader({ ...nodes, mayChange: true, check }, (client) =>
     client.revokeGranted({ ...plan, total: Math.max(0, plan.total - revokedBefore) }),
   ).catch((error: unknown) => {
     const cause = causeOf(error, nodes.cluster);
@@ -79,6 +81,7 @@ export async function revocationStep(
   });
   const { isComplete, isOutdated, remaining, spared = 0 } = value;
   const revoked = revokedBefore + value.revoked;
+  isLowerBound = (isLowerBound || isRepeated) && revoked < plan.total;
   if (isOutdated)
     fail({
       kind: 'consentOutdated',
@@ -98,9 +101,9 @@ export async function revocationStep(
       message: `${standing(revoked)} The leader does not know yet who granted ${leaseCount(newlyUnattributed)}.`,
       nextStep: 'The leader learns this from the other nodes. Wait a minute, then revoke the leases again.',
     });
-  const outcome = isComplete ? outcomeOf(plan.by, { ...value, revoked }) : standing(revoked);
+  const outcome = isComplete ? outcomeOf(verb(), plan, { ...value, revoked }) : standing(revoked);
   audit.progress(about, { result: isComplete ? 'succeeded' : 'unknown', outcome });
-  return { revocationId, revoked, remaining, isComplete, outcome };
+  return { revocationId, revoked, isLowerBound, remaining, isComplete, outcome };
 }
 
 function causeOf(error: unknown, cluster: string): FailureFacts {
@@ -115,9 +118,14 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
   };
 }
 
-function outcomeOf(by: string, { revoked, remaining, unattributed, spared }: RevokedLeases): string {
+function outcomeOf(
+  verb: string,
+  { by, total }: RevocationStep['plan'],
+  { revoked, remaining, unattributed, spared }: RevokedLeases,
+): string {
   return [
-    `Revoked ${leaseCount(revoked)} of ${by}.`,
+    `${verb} ${leaseCount(revoked)} of ${by}.`,
+    revoked < total && unattributed === 0 && `The preview showed ${leaseCount(total)}; the rest no longer exist.`,
     remaining > 0 && `It has granted ${leaseCount(remaining)} since the preview: stop the client, then revoke again.`,
     spared === undefined && 'The node runs an older version, which does not check for keys attached after the preview.',
     unattributedNote(unattributed),

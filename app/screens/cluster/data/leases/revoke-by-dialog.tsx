@@ -53,7 +53,12 @@ export function RevokeByDialog(props: ChangedCluster & { by: string; onClose: ()
       }}
       progress={<output>{progress?.outcome ?? 'Revoking…'}</output>}
       onStop={() => (isStopped.current = true)}
-      renderResult={({ outcome }) => <output data-testid="revoke-by-result">{outcome}</output>}
+      renderResult={({ outcome, isComplete }) => (
+        <output data-testid="revoke-by-result">{isComplete ? outcome : `Stopped. ${outcome}`}</output>
+      )}
+      resultButtons={({ remaining }, { startOver }) => [
+        remaining > 0 && { label: 'Preview the remaining leases', needsEngine: true, onClick: startOver },
+      ]}
     />
   );
 }

@@ -1,0 +1,55 @@
+/** Another operator changes a client's limit while the dialog that removes it is open. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'vitest';
+import { root } from '../../fixtures/cli/synod.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
+import { Consoles } from '../../fixtures/engine/two-consoles.ts';
+
+const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
+
+it('does not remove a block that was set after the preview', { timeout: 120_000 }, async ({ skip, onTestFinished }) => {
+  skip(!canRun, 'needs Chromium and the built console');
+  const consoles = new Consoles();
+  onTestFinished(() => consoles.down());
+  const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
+  await consoles.up(resources, 1);
+  const { engine, client, hosts } = await consoles.start(resources, ['db1']);
+  const order = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: 17_786, clientPort: 17_785 };
+  const { clusterId, operationId } = await client.clusters.create(order);
+  await succeeded(client, operationId);
+  const limit = async (rate: number) => {
+    const started = await client.actions.run({
+      kind: 'clientLimit',
+      clusterId,
+      client: 'shop',
+      rate,
+      durationMs: 600_000,
+    });
+    await succeeded(client, started.operationId);
+  };
+
+  const browser = await launchBrowser();
+  onTestFinished(() => browser.close());
+  const shown = await ConsoleInBrowser.open(browser, { engine });
+  onTestFinished(() => shown.close());
+  const { page, dialog } = shown;
+  await page.clock.install();
+  await page
+    .getByRole('link', { name: /orders/ })
+    .first()
+    .click();
+  await shown.tab('Clients');
+  await limit(100);
+  await shown.button('Remove the limit…').first().click();
+  await shown.shown(dialog, /Currently, shop is limited to 100/);
+  await limit(0);
+  // The previews of other actions are refreshed within this time.
+  await page.clock.runFor(3000);
+  await shown.at('preview-run').click();
+  await shown.shown(dialog, /Another limit was set.*Currently, shop is blocked/s);
+  await shown.at('preview-run').click();
+  await shown.succeeds(dialog);
+});
