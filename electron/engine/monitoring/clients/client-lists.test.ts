@@ -71,6 +71,15 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
   ]);
 });
 
+test('the last minute names a node that has restarted within it', async () => {
+  const spans = [12_000, 56_000, 65_000];
+  const report = await clientTraffic(
+    listsOf(() => ({ ...trafficAt(NOW), spanMs: spans.shift() })),
+    { clusterId },
+  );
+  expect(report.notKnown).toEqual([expect.stringContaining('node-1 started 12 s ago')]);
+});
+
 test.each([
   ['only failed connections', {}, { aborted: 13 }, '(failed to connect)'],
   ['requests without TLS beside failed connections', { ok: 1 }, { overLimit: 1 }, '–'],

@@ -8,7 +8,7 @@ import {
   ranked,
   type Traffic,
 } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -27,6 +27,9 @@ const PATIENCE_MS = 2000;
 const SCAN_MS = 30_000;
 /** Lists are recorded every five seconds. */
 const LIST_GAP_MS = 20_000;
+const MINUTE_MS = 60_000;
+/** A node's last minute advances in steps of this length. */
+const LIST_STEP_MS = 5000;
 const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';
 
 export interface ClientListsParts {
@@ -74,8 +77,20 @@ export async function clientTraffic(
       : (period ?? { fromUnixMs: nowUnixMs, toUnixMs: nowUnixMs })),
     ...lists,
     countedBy: counted.flatMap(({ name, traffic }) => (traffic === null ? [] : name)),
-    notKnown: counted.flatMap(({ notKnown }) => notKnown),
+    notKnown: [...counted.flatMap(({ notKnown }) => notKnown), ...(period ? [] : recentStarts(counted, spanMs))],
   };
+}
+
+/** The last minute is kept in memory, so a client that has crashed a node can be missing from it. */
+function recentStarts(counted: readonly Counted[], reportedMs: number): string[] {
+  return counted.flatMap(({ name, traffic }) =>
+    (traffic ?? [])
+      .filter(({ spanMs }) => spanMs < Math.min(reportedMs, MINUTE_MS) - LIST_STEP_MS)
+      .map(
+        ({ spanMs }) =>
+          `${name} started ${formatDuration(roughly(spanMs))} ago. To include earlier requests to it, choose a past period.`,
+      ),
+  );
 }
 
 /** Throws FailureError `notFound`. */
