@@ -17,12 +17,10 @@ test.for([
   const grantor = authorText({ address: '10.0.0.7', certificate: 'batch', user: null });
   for (let ID = 1n; ID <= LEASES; ID++) await port.propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });
   const leases = [...port.machine.leases.all()];
-  const visit = vi.fn();
+  const visit = vi.fn((lease: (typeof leases)[number]) => lease);
   vi.spyOn(port.machine.leases, 'all').mockImplementationOnce(function* () {
-    for (const lease of leases) {
-      visit();
-      yield lease;
-    }
+    for (const lease of leases) yield visit(lease);
+    return undefined;
   });
   const [, revoke] = revokeGrantedMethod(port);
   const request = Buffer.from(JSON.stringify({ by: 'batch', grantedUpTo, total, unattributed }));
