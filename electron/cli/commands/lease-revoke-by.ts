@@ -29,7 +29,7 @@ export async function revokeBy(
   const state = { lines: [] as string[], isStopped: false };
   const stopListening = onFirstInterrupt(() => (state.isStopped = true));
   const stopTelling = keepTelling(() => state.lines);
-  const { isComplete, outcome, revoked, remaining } = await runRevocation(
+  const { isComplete, outcome, revoked, isLowerBound, remaining } = await runRevocation(
     (step) => answered(client, clusterId, () => client.leases.revokeBy(step)),
     { clusterId, plan, why },
     (progress) => {
@@ -42,5 +42,5 @@ export async function revokeBy(
   });
   if (!isComplete)
     throw new Interrupted({ kind: 'interrupted', message: outcome, nextStep: `To continue: ${again({})}` });
-  printResult(given, { revoked, remaining, grantors }, () => outcome);
+  printResult(given, { revoked, isLowerBound, remaining, grantors }, () => outcome);
 }

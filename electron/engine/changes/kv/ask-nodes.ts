@@ -15,6 +15,7 @@ const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
 const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatient: true };
 /** No further node is asked after the nodes that were reached have taken this long. */
 const PATIENCE_MS = 6000;
+const UNCHANGED = 'Nothing was changed.';
 const CHECK_KEY =
   'Check the key once the cluster responds again. Repeating the same change is safe: it is not made twice.';
 
@@ -32,6 +33,8 @@ export interface NodesToAsk {
   readonly mayChange?: boolean;
   /** What to do if it is unknown whether the change was made. Default: the advice for a key. */
   readonly check?: string;
+  /** Replaces "Nothing was changed." in failures, for a request that is one step of a longer change. */
+  readonly unchanged?: string;
   /** The change has no guard, so it is not sent again after a node may have made it. */
   readonly isUnguarded?: boolean;
   /** Wraps each connection, so that the archived log can answer what the node has compacted. */
@@ -70,7 +73,7 @@ export async function askNodes<T>(
       isRepeated ||= error.outcomeIsUnknown;
       failed.push({ way, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
-      if (refused === null || error.refusal !== 'notLeader') refused = refusal(cluster, member, error);
+      if (refused === null || error.refusal !== 'notLeader') refused = refusal(nodes, member, error);
       // Only some nodes may be out of space, older, or followers. Any other refusal would be the same on the next node.
       if (!['noSpace', 'unknownMethod', 'notLeader'].includes(error.refusal ?? '')) break;
     } finally {
@@ -82,7 +85,7 @@ export async function askNodes<T>(
   if (refused !== null) throw refused;
   if (isOneNode) throw silentNode(reasons);
   const isOnlySilence = failed.length > 0 && failed.every(({ error }) => error.isSilence);
-  throw isOnlySilence ? onlySilence(cluster, reasons) : noAnswer(cluster, reasons);
+  throw isOnlySilence ? onlySilence(nodes, reasons) : noAnswer(nodes, reasons);
 }
 
 /** For a request that only the leader accepts. A node may become the leader after it was asked, so each is asked twice. */
@@ -112,18 +115,18 @@ function* attempts({ ways, isWorking }: NodesToAsk, failed: readonly Failed[]) {
   if (slow) yield { way: slow.way, timeouts: SLOW_TIMEOUTS };
 }
 
-function onlySilence(cluster: string, reasons: readonly string[]): FailureError {
+function onlySilence({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. Nothing was changed.`,
+    message: `No node of ${cluster} responded in time. ${reasons.join('; ')}. ${unchanged}`,
     ...asNextStep(advice(AFTER_SILENCE, { kind: 'showStatus', cluster })),
   });
 }
 
-function noAnswer(cluster: string, reasons: readonly string[]): FailureError {
+function noAnswer({ cluster, unchanged = UNCHANGED }: NodesToAsk, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'noAnswer',
-    message: `No node of ${cluster} can respond on behalf of the cluster. ${reasons.join('; ')}. Nothing was changed.`,
+    message: `No node of ${cluster} can respond on behalf of the cluster. ${reasons.join('; ')}. ${unchanged}`,
     nextStep:
       'A majority of the nodes must be working, and this computer must be able to reach their client ports or their hosts. You can still read the local data of a single node.',
   });
@@ -146,7 +149,11 @@ function unknownChange(cluster: string, reasons: readonly string[], nextStep: st
   });
 }
 
-function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError): FailureError {
+function refusal(
+  { cluster, unchanged = UNCHANGED }: NodesToAsk,
+  { name }: StoredMember,
+  error: EtcdCallError,
+): FailureError {
   if (error.refusal === 'compacted' || error.refusal === 'futureRevision') {
     const isCompacted = error.refusal === 'compacted';
     const why = isCompacted ? 'it has been compacted' : 'it is a future revision';
@@ -168,6 +175,6 @@ function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError):
     error.refusal === 'noSpace'
       ? advice("The cluster's health shows which limit was reached and what to do.", { kind: 'showStatus', cluster })
       : 'Fix the problem that the node reports.';
-  const next = asNextStep(joined(['Nothing was changed.', way]));
+  const next = asNextStep(joined([unchanged, way]));
   return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
 }

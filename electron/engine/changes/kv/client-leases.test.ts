@@ -177,3 +177,14 @@ it('reports a lower bound if the response to a batch was lost', async () => {
   );
   expect(left()).toEqual([-1n]);
 });
+
+it('does not report that nothing was changed when a later batch fails', async () => {
+  const { node, preview, revoke, left, audit } = await leaking(5000);
+  const revocation = revoke(await preview('api'), () => {
+    node.failure = new NodeUnavailableError('noLeader', false);
+    return true;
+  });
+  await expect(revocation).rejects.toThrow(/Revoked 4,096 of 5,000 leases.*This batch revoked no leases/);
+  expect(JSON.stringify(audit.at(-1))).not.toContain('Nothing was changed');
+  expect(left()).toHaveLength(905);
+});

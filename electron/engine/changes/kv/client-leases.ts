@@ -73,7 +73,8 @@ export async function revocationStep(
     throw error;
   };
   const check = 'Once the cluster has a quorum, revoke the leases of this client again.';
-  const { value, isRepeated } = await askLeader({ ...nodes, mayChange: true, check }, (client) =>
+  const unchanged = 'This batch revoked no leases.';
+  const { value, isRepeated } = await askLeader({ ...nodes, mayChange: true, check, unchanged }, (client) =>
     client.revokeGranted({ ...plan, total: Math.max(0, plan.total - revokedBefore) }),
   ).catch((error: unknown) => {
     const cause = causeOf(error, nodes.cluster);
