@@ -15,8 +15,8 @@ const COMPILE_THRESHOLDS = [
   '--minimum-invocations-after-ic-update=100',
 ];
 /**
- * These optimization passes take a large share of the compilers' time on a new node, and do not measurably speed up the
- * handling of requests.
+ * These optimization passes take a large share of the compilers' time on a new node, and do not measurably speed up
+ * writes. Each flag skips a whole pass, so it can be set while a compilation is running.
  */
 const SKIPPED_PASSES = [
   '--no-turbo-load-elimination',
