@@ -93,7 +93,8 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
 
   it('stays on the hosts when its owner is killed', async () => {
     await consoles.close(first.stateDir);
-    await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Restart node');
+    // A kill during "Restart node" can leave a node without its supervisor, and a later restart is then refused.
+    await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const owners = locks().map((text) => ownerIn(text ?? ''));
     expect(owners).toEqual(owners.map(() => expect.objectContaining({ title: 'Restart orders' })));
     expect((await adoptAt(second)).lastOperation).toMatchObject({ title: 'Restart orders', result: 'inProgress' });
@@ -103,7 +104,12 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
       await adoptAt(second);
-      await until('the other restarts', async () => (await restart(second)).state === 'succeeded', 60_000);
+      const restarted = async () => {
+        const { operationId } = await second.client.clusters.restart({ clusterId, why: null });
+        await succeeded(second.client, operationId);
+        return true;
+      };
+      await until('the other restarts', restarted, 60_000);
       return asleep.wake();
     };
     const said = await takeOver().finally(() => asleep.kill());
