@@ -55,3 +55,34 @@ test.each([
   expect((await answer).seconds).toBe(seconds);
   expect(proposed).toEqual(seconds === null ? [] : [[1n]]);
 });
+
+test.for([0, 100])('a renewal is not answered by a proposal that began %i ms before it', async (agoMs) => {
+  const { proposed, decide, renewals } = renewalsOnHeldLog();
+  const answered: string[] = [];
+  void renewals.renew(1n).then(() => answered.push('first'));
+  await vi.advanceTimersByTimeAsync(agoMs);
+  void renewals.renew(1n).then(() => answered.push('second'));
+  decide[0]?.();
+  await vi.advanceTimersByTimeAsync(0);
+  expect({ answered, proposed }).toEqual({ answered: ['first'], proposed: [[1n], [1n]] });
+  decide[1]?.();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(answered).toEqual(['first', 'second']);
+});
+
+test('a renewal whose proposal fails is not acknowledged, and holds no later one back', async () => {
+  const response = { header: { revision: 5n }, seconds: [null] };
+  const propose = vi.fn().mockRejectedValueOnce(new Error('no leader'));
+  propose.mockResolvedValueOnce({ kind: 'error', response }).mockResolvedValue({ kind: 'leaseRenew', response });
+  const { renewals } = renewalsOnHeldLog({ propose });
+  await expect(renewals.renew(1n)).rejects.toThrow('no leader');
+  await expect(renewals.renew(1n)).rejects.toThrow('the result of a error');
+  expect(await renewals.renew(1n)).toEqual({ seconds: null, revision: 5n });
+});
+
+test('a full batch is proposed at once', async () => {
+  const { proposed, renewals } = renewalsOnHeldLog();
+  for (let id = 1n; id <= 10_002n; id++) void renewals.renew(id);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(proposed.map((ids) => (ids as bigint[]).length)).toEqual([1, 10_000]);
+});

@@ -3,69 +3,8 @@ import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import type { Entry, PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import type { Effect, Input } from '../../paxos/interface.ts';
-import type { AppendedRecord } from '../../storage/log/planner.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
-import { CoreLoop, type CoreParts } from './core-loop.ts';
-
-const log = { append: () => {}, flush: () => {}, attend: () => {}, readEntries: () => Promise.resolve([] as Entry[]) };
-
-/** A core that answers each input with the next of the given lists of effects. */
-function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
-  const inputs: Input[] = [];
-  const gathering: boolean[] = [];
-  const done: string[] = [];
-  const records: AppendedRecord[] = [];
-  const core = {
-    step: (input: Input, _nowMs: number, isGathering = false) => {
-      gathering.push(isGathering);
-      inputs.push(input);
-      return input.kind === 'applied' ? [] : (script.shift() ?? []);
-    },
-    status: () => {
-      throw new Error('not asked for');
-    },
-    leaderBallot: 0,
-  };
-  const loop = new CoreLoop(core, {
-    nowMs: () => 0,
-    log: { ...log, append: (more) => records.push(...more), flush: () => done.push('flush') },
-    apply: (slot) => {
-      done.push(`apply ${slot}`);
-      return null;
-    },
-    peers: { send: (to, message) => done.push(`send ${message.kind} to ${to}`), flush: () => {} },
-    decidesAlone: () => false,
-    onApplied: () => undefined,
-    onAppliedUpTo: (slot) => done.push(`applied ${slot}`),
-    onReadTaken: () => undefined,
-    onReadReady: () => undefined,
-    onRefused: () => undefined,
-    onEvent: () => undefined,
-    snapshotSlot: () => 0,
-    offersSnapshot: () => false,
-    onLost: () => {},
-    onFetchSnapshot: () => {},
-    onInstall: () => {},
-    onTicked: () => {},
-    onLogUnreadable: (error) => done.push(`unreadable: ${error.message}`),
-    onEntryDamaged: (error) => done.push(`damaged: slot ${error.slot}`),
-    ...parts,
-  });
-  return { loop, inputs, gathering, done, records };
-}
-
-const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
-const nack: PeerMessage = { kind: 'nack', ballot: 1, promised: 2, configId: 1 };
-const send = (to: number, afterDurable: number): Effect => ({ kind: 'send', to, message: nack, afterDurable });
-const persist = (sequence: number): Effect => ({
-  kind: 'persist',
-  sequence,
-  record: { kind: 'promised', ballot: 1025 },
-});
-const entryOf = (slot: number): Entry => {
-  const value = Uint8Array.of(slot);
-  return { slot, ballot: 1025, value, digest: crc32(value) };
-};
+import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
 
 test('a message that reports a vote leaves only when that is on disk', async () => {
   const { loop, done } = scripted([[persist(1), send(2, 1), send(3, 0), persist(2), send(4, 2)]]);

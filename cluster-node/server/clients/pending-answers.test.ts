@@ -1,0 +1,147 @@
+/** When a waiting call may be answered, and what it may be told. */
+import { expect, test } from 'vitest';
+import type { OperationResult } from '../../kv/execute.ts';
+import type { NodeUnavailableError } from '../api/port.ts';
+import { PendingCalls } from './pending.ts';
+
+const result = { kind: 'put' } as OperationResult;
+
+function started() {
+  const node = { nowMs: 0, mayAnswer: true, asked: [] as number[], abandoned: [] as number[] };
+  const pending = new PendingCalls({
+    nowMs: () => node.nowMs,
+    mayAnswer: () => node.mayAnswer,
+    onWriteFailed: () => undefined,
+    abandon: (sequence) => node.abandoned.push(sequence),
+    startRead: (sequence) => node.asked.push(sequence),
+  });
+  const ends: string[] = [];
+  const follow = (call: Promise<unknown>) => {
+    const at = ends.push('waits') - 1;
+    call.then(
+      () => (ends[at] = 'answered'),
+      ({ reason, mayHaveHappened }: NodeUnavailableError) => (ends[at] = mayHaveHappened ? 'unknown' : reason),
+    );
+  };
+  return {
+    node,
+    pending,
+    write: () => follow(pending.proposal(pending.next().sequence, 1000)),
+    read: (timeoutMs = 1000, leaderWaitMs = 0) => follow(pending.read(timeoutMs, leaderWaitMs)),
+    pass: (ms: number) => ((node.nowMs += ms), pending.expire()),
+    /** What has become of each call so far. */
+    ends: () => new Promise(setImmediate).then(() => ends),
+  };
+}
+
+test('a read is not answered by a read index that the core took before the read began', async () => {
+  const { pending, read, ends } = started();
+  read();
+  pending.readTaken();
+  read();
+  pending.readReady(1, 7);
+  pending.appliedUpTo(9);
+  expect(await ends()).toEqual(['answered', 'waits']);
+});
+
+test('each read waits for its own slot, in whatever order the indexes arrive', async () => {
+  const { pending, read, ends } = started();
+  for (let count = 0; count < 3; count++) {
+    read();
+    pending.readTaken();
+  }
+  pending.readReady(2, 9);
+  pending.readReady(1, 7);
+  pending.readReady(3, 8);
+  pending.appliedUpTo(7);
+  expect(await ends()).toEqual(['answered', 'waits', 'waits']);
+  pending.appliedUpTo(8);
+  expect(await ends()).toEqual(['answered', 'waits', 'answered']);
+  pending.appliedUpTo(9);
+  expect(await ends()).toEqual(['answered', 'answered', 'answered']);
+});
+
+test('a read that outlives another of the same index is still answered', async () => {
+  const { pending, read, pass, ends } = started();
+  read(100);
+  read(1000);
+  pending.readTaken();
+  pending.readReady(1, 7);
+  pass(100);
+  read();
+  pending.readReady(3, 7);
+  pending.appliedUpTo(7);
+  expect(await ends()).toEqual(['timeout', 'answered', 'answered']);
+});
+
+test('a read index that is never answered is given up', () => {
+  const { node, read, pass } = started();
+  read();
+  pass(9900);
+  expect(node.abandoned).toEqual([]);
+  pass(100);
+  pass(100);
+  expect(node.abandoned).toEqual([1]);
+});
+
+test('a write whose slot may have been skipped is never reported as refused', async () => {
+  const { pending, write, ends } = started();
+  write();
+  write();
+  pending.lost(1);
+  pending.stop();
+  expect(await ends()).toEqual(['unknown', 'unknown']);
+});
+
+test('a write that is overdue is abandoned, so that the core does not send it again', async () => {
+  const { node, write, pass, ends } = started();
+  write();
+  pass(500);
+  write();
+  pass(500);
+  expect([await ends(), node.abandoned]).toEqual([['unknown', 'waits'], [1]]);
+});
+
+test('the oldest waiting write holds back the acknowledged sequence, whatever ends after it', () => {
+  const { pending, write, read } = started();
+  read();
+  for (let count = 0; count < 3; count++) write();
+  pending.applied(3, result);
+  expect(pending.next().acknowledgedBelow).toBe(2);
+  pending.applied(2, result);
+  expect(pending.next().acknowledgedBelow).toBe(4);
+});
+
+test('answers wait while the log is unconfirmed, and only those that are due are released', async () => {
+  const { node, pending, write, read, ends } = started();
+  node.mayAnswer = false;
+  write();
+  write();
+  read();
+  pending.readTaken();
+  read();
+  pending.applied(1, result);
+  pending.readReady(3, 5);
+  pending.readReady(4, 6);
+  pending.appliedUpTo(5);
+  expect(await ends()).toEqual(['waits', 'waits', 'waits', 'waits']);
+  node.mayAnswer = true;
+  pending.release(5);
+  expect(await ends()).toEqual(['answered', 'waits', 'answered', 'waits']);
+});
+
+test('a patient read waits for a leader but not for a busy one, and is told what it waited for', async () => {
+  const { node, pending, read, pass, ends } = started();
+  read(1000, 750);
+  pending.readTaken();
+  read(1000, 750);
+  pending.readTaken();
+  pending.refused(1, 'noLeader');
+  pending.refused(2, 'busy');
+  expect([await ends(), node.asked]).toEqual([
+    ['waits', 'busy'],
+    [1, 2, 3],
+  ]);
+  pass(750);
+  expect(await ends()).toEqual(['noLeader', 'busy']);
+});

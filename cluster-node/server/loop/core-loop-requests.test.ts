@@ -1,0 +1,162 @@
+/** What the loop owes to clients: reads, reserved slots, results and refusals. */
+import { expect, test } from 'vitest';
+import { handleViolations } from '../../shared/basics/invariant.ts';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { Applied } from '../../kv/machine.ts';
+import type { Effect } from '../../paxos/interface.ts';
+import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
+
+const request = (sequence: number) => ({ origin: 1, boot: 1, sequence });
+const deliver = (slot: number): Effect => ({ kind: 'deliver', entry: entryOf(slot) });
+const link = { kind: 'link', member: 2, up: true } as const;
+
+/** The invariants that the loop reports as violated while `work` runs. */
+async function violationsOf(work: () => Promise<unknown>): Promise<string[]> {
+  const invariants: string[] = [];
+  const previous = handleViolations(({ invariant }) => void invariants.push(invariant));
+  await work().finally(() => handleViolations(previous));
+  return invariants;
+}
+
+test('a read index is closed to further reads before the core takes it, and not when it is answered', async () => {
+  const told: string[] = [];
+  const { loop, inputs } = scripted([[], [], [{ kind: 'readReady', request: request(1), readSlot: 7 }]], {
+    onReadTaken: () => told.push(`taken after ${inputs.length} inputs`),
+    onReadReady: ({ sequence }, slot) => told.push(`read ${sequence} waits for ${slot}`),
+  });
+  loop.submit(link);
+  loop.submit({ kind: 'read', request: request(1) });
+  await turn();
+  expect(told).toEqual(['taken after 1 inputs']);
+  loop.submit(link);
+  await turn();
+  expect(told).toEqual(['taken after 1 inputs', 'read 1 waits for 7']);
+});
+
+test('the value of a reservation is made when its slot is offered, and fills it in the same turn', async () => {
+  const offer = (sequence: number): Effect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
+  const { loop, inputs, done } = scripted([[], [], [deliver(7)], [offer(2)]]);
+  for (const sequence of [1, 2])
+    loop.reserve(request(sequence), () => {
+      done.push(`make ${sequence}`);
+      return Uint8Array.of(sequence);
+    });
+  loop.submit(link);
+  await turn();
+  expect(inputs.slice(0, 2)).toEqual([1, 2].map((sequence) => ({ kind: 'reserve', request: request(sequence) })));
+  expect(done).toEqual(['apply 7', 'applied 7']);
+  loop.submit(link);
+  await turn();
+  expect(done).toEqual(['apply 7', 'applied 7', 'make 2']);
+  expect(inputs.at(-1)).toEqual({ kind: 'fill', request: request(2), value: Uint8Array.of(2) });
+});
+
+test.for<[string, Effect]>([
+  ['filled', { kind: 'slotReserved', request: request(1), slot: 7 }],
+  ['refused', { kind: 'refuse', request: request(1), reason: 'noLeader' }],
+])('a reservation that was %s gets no further slot', async ([, first]) => {
+  const { loop } = scripted([[first, { kind: 'slotReserved', request: request(1), slot: 8 }]]);
+  loop.reserve(request(1), () => Uint8Array.of(1));
+  expect(await violationsOf(turn)).toEqual(['a reservation is offered one slot']);
+});
+
+test('a refused request is told apart from one whose outcome is unknown', async () => {
+  const told: string[] = [];
+  const effects: Effect[] = [
+    { kind: 'refuse', request: request(1), reason: 'busy' },
+    { kind: 'lost', request: request(2) },
+    { kind: 'fetchSnapshot', from: 3, slot: 40 },
+  ];
+  const { loop } = scripted([effects], {
+    onRefused: ({ sequence }, reason) => told.push(`${sequence} ${reason}`),
+    onLost: ({ sequence }) => told.push(`${sequence} lost`),
+    onFetchSnapshot: (from, slot) => told.push(`fetch ${slot} from ${from}`),
+  });
+  loop.submit(link);
+  await turn();
+  expect(told).toEqual(['1 busy', '2 lost', 'fetch 40 from 3']);
+});
+
+test('an entry is applied once, and its result is told only when it is finished', async () => {
+  const result = { request: request(1) } as Applied;
+  const steps = ['unfinished' as const, 'unfinished' as const, result, null];
+  const told: unknown[] = [];
+  const { loop, done } = scripted([[deliver(1), deliver(2)]], {
+    apply: (slot) => (told.push(slot), steps.shift() ?? null),
+    onApplied: (applied) => told.push(applied),
+  });
+  loop.submit(link);
+  await turn();
+  loop.submit(link);
+  await turn();
+  expect(told).toEqual([1, 1, 1, result, 2]);
+  expect(done).toEqual(['applied 2']);
+});
+
+test('the core and waiting reads hear only of slots that are applied whole', async () => {
+  let nowMs = 0;
+  const { loop, inputs, done } = scripted([[deliver(7), deliver(8), deliver(9)]], {
+    nowMs: () => (nowMs += 10),
+    apply: (slot) => (slot === 8 && done.length < 2 ? 'unfinished' : null),
+  });
+  loop.submit(link);
+  for (let turns = 0; turns < 3; turns++) await turn();
+  expect(done).toEqual(['applied 7', 'applied 7', 'applied 8', 'applied 9']);
+  expect(inputs.slice(1)).toEqual([7, 8, 9].map((upTo) => ({ kind: 'applied', upTo })));
+});
+
+test('a value that changed in memory is noticed before it is applied', async () => {
+  const entry = { ...entryOf(7), value: Uint8Array.of(0) };
+  const { loop } = scripted([[deliver(6), { kind: 'deliver', entry }]]);
+  loop.submit(link);
+  expect(await violationsOf(turn)).toEqual(['a chosen value in memory matches its checksum']);
+});
+
+test.for(['in its turn', 'before a snapshot'])(
+  'a node that stops while it applies %s goes no further',
+  async (when) => {
+    const applied: number[] = [];
+    const { loop, inputs, done } = scripted([[deliver(1), deliver(2)]], {
+      apply: (slot) => (applied.push(slot), loop.stop(), null),
+      onInstall: () => done.push('install'),
+    });
+    loop.submit(link);
+    if (when === 'before a snapshot')
+      loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+    await turn();
+    expect({ applied, inputs, done }).toEqual({ applied: [1], inputs: [link], done: [] });
+  },
+);
+
+test('a snapshot waits for all decided entries, however long they take', async () => {
+  let [nowMs, steps] = [0, 0];
+  const { loop, done } = scripted([[deliver(1), deliver(2), deliver(3)]], {
+    nowMs: () => (nowMs += 10),
+    apply: () => (++steps % 4 === 0 ? null : 'unfinished'),
+    onInstall: () => done.push(`install after ${steps} steps`),
+  });
+  loop.submit(link);
+  await turn();
+  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  await turn();
+  expect(done.slice(-2)).toEqual(['applied 3', 'install after 12 steps']);
+});
+
+test('each record is given to the log once, in order', async () => {
+  const { loop, records } = scripted([[persist(1)], [persist(2), persist(3)]]);
+  for (let turns = 0; turns < 3; turns++) {
+    loop.submit(link);
+    await turn();
+  }
+  loop.stop();
+  expect(records.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
+});
+
+test('a vote leaves once, and at once if its record is durable already', async () => {
+  const { loop, done } = scripted([[send(2, 1)], [], [], [send(3, 2), send(4, 3)]], { log });
+  for (const input of [link, { kind: 'durable', upTo: 2 }, { kind: 'durable', upTo: 1 }, link] as const) {
+    loop.submit(input);
+    await turn();
+  }
+  expect(done).toEqual(['send nack to 2', 'send nack to 3']);
+});
