@@ -9,6 +9,7 @@ import { drawSample, listMutants, type Mutant } from './mutants.ts';
 import { canChangeUser, createSandboxes, type Sandbox } from './sandbox.ts';
 import { machine } from './targets/machine.ts';
 import { paxos } from './targets/paxos.ts';
+import { server } from './targets/server.ts';
 import { storage } from './targets/storage.ts';
 import { syncs } from './targets/syncs.ts';
 import type { Target } from './targets/target.ts';
@@ -25,7 +26,7 @@ interface Options {
   readonly report: string;
 }
 
-const TARGETS = { paxos, storage, machine, syncs };
+const TARGETS = { paxos, storage, machine, server, syncs };
 const reportSchema = z.array(z.object({ id: z.string(), status: z.string() }));
 
 function positiveInteger(text: string): number {

@@ -1,0 +1,16 @@
+import type { Target } from './target.ts';
+
+/** What lies between the client API and the core: the loop, waiting calls, lease expiry, renewals and checked writes. */
+export const server: Target = {
+  sources: [
+    'cluster-node/server/{loop,clients}/*.ts',
+    'cluster-node/server/api/{write-unchanged,revoke-granted,lease-renewals}.ts',
+  ],
+  tests: [
+    'cluster-node/server/{loop,clients}/*.test.ts',
+    'cluster-node/server/api/{write-unchanged,revoke-granted,lease-renewals}.test.ts',
+    'test/**/scenarios/{refusal-after-write,revoke-many-leases}.test.ts',
+  ],
+  lastTests: ['test/**/simulation/leases/leases.test.ts'],
+  writesFiles: true,
+};
