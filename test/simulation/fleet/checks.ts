@@ -30,8 +30,8 @@ interface AcceptedLoss extends Loss {
 }
 
 export class Checks {
-  /** Whether outages are put down to commands. */
-  isWatching = true;
+  /** Whether outages are put down to commands. The other checks always apply. */
+  checksOutages = true;
   readonly #world: World;
   readonly #losses: AcceptedLoss[] = [];
   /** When each generation was first seen to have served. */
@@ -113,16 +113,21 @@ export class Checks {
     return [...this.#servedAtMs.values()].some(({ generation }) => generation > 1);
   }
 
-  /** Call it after each event. */
+  /** Call it after each event. The checks of writes and generations rely on what it has seen. */
   watch(): void {
-    if (!this.isWatching) return;
-    const { scheduler, nodes, story, hostFailedAtMs } = this.#world;
+    const { scheduler, nodes } = this.#world;
     const { nowMs } = scheduler;
     if (nodes.world.network.processes.size === this.#seen.running.length && nowMs < this.#seen.atMs + LOOK_EVERY_MS)
       return;
     this.#noteServed();
     const hasCrashed = this.#seen.running.some((one) => !one.isAlive && this.#world.doomed.has(one));
     this.#seen = { running: nodes.running(), atMs: nowMs };
+    if (this.checksOutages) this.#checkOutages(hasCrashed);
+  }
+
+  #checkOutages(hasCrashed: boolean): void {
+    const { scheduler, story, hostFailedAtMs } = this.#world;
+    const { nowMs } = scheduler;
     const before = this.#withQuorum;
     this.#withQuorum = this.#world.generationsWithQuorum();
     const newest = this.#newest;

@@ -68,7 +68,7 @@ export class Day {
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
     if (!this.#habits.endsWithIncident) return;
     await this.#first.look();
-    this.#checks.isWatching = false;
+    this.#checks.checksOutages = false;
     if (this.#first.fleet !== null) await new Incident(this.#world, this.#first.fleet).play();
   }
 

@@ -46,8 +46,8 @@ export class SlowDay {
     if (this.#usual !== null) Object.assign(world.nodes.world.network.slowness, { ...slow, line: SLOWER });
     for (const host of world.hosts.all) host.loadMs = LOAD_MS * world.nodes.world.network.slowness.hosts;
     story.tell(`slowness: ${JSON.stringify(world.nodes.world.network.slowness)}`);
-    // The times that those checks allow are made for the usual speed.
-    this.#checks.isWatching = false;
+    // The times that this check allows are made for the usual speed.
+    this.#checks.checksOutages = false;
     world.clients.addWriter({ everyMs: 1500 });
     await this.#operator.addHosts();
     await this.#give(create(names.slice(0, -1)));
