@@ -65,6 +65,7 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
       onApplied(state.machine.appliedUpTo);
     },
     onTicked: parts.onTicked,
+    onDraining: () => pending.expire(),
     onDrained: () => parts.ticker.wakeBy(core.restsUntilMs),
   });
   return loop;

@@ -102,9 +102,14 @@ export class ClientRequests {
     this.#dispatch(pending);
   }
 
+  /** The request is not sent again. One that was never sent is refused, because it cannot be chosen. */
   abandon(request: RequestId): void {
+    const { out, route } = this.#parts;
     const pending = this.#bySequence.get(request.sequence);
-    if (pending !== undefined) this.#remove(pending);
+    if (pending === undefined) return;
+    this.#remove(pending);
+    if (pending.attempts > 0) return;
+    out.emit({ kind: 'refuse', request, reason: route.next(0) === 0 ? pending.obstacle : 'busy' });
   }
 
   onDecided(entry: Entry): void {

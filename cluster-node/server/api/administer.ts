@@ -10,7 +10,11 @@ import type { NodePort } from './port.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
 
 /** Resolves with false if nothing had to change. Rejects with GrpcError. */
-export async function administer(port: NodePort, change: AdminChange, { caller, timeoutMs }: Call): Promise<boolean> {
+export async function administer(
+  port: NodePort,
+  change: AdminChange,
+  { caller, timeoutMs, counted }: Call,
+): Promise<boolean> {
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
   if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
   if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
@@ -22,7 +26,7 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
     if (outcome !== true) return outcome && fail(outcome);
     refuseWhileUpgrading(port, 'administration');
   }
-  const by = { user: caller.user(), isPatient: caller.isPatient };
+  const by = { user: caller.user(), isPatient: caller.isPatient, call: counted };
   const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(explain);
   if (result.kind === 'error') fail(result.error);
   if (result.kind !== 'admin') throw new Error(`${change.verb} was answered with the result of a ${result.kind}`);

@@ -122,6 +122,9 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const { maxMessageBytes } = service.limits;
+  const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
+  const timeoutMs = method ? Math.min(askedMs, longestMsOf(path, service.limits)) : askedMs;
+  counted.deadlineMs = counted.startedAtMs + timeoutMs;
   if (conversing) {
     const lastingRoom = new ByteAccount(lasting);
     const onClose = () => service.openConversations.delete(call);
@@ -134,10 +137,6 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     const parts = { method: streaming, caller, counted, ends: endsOf(counted), room };
     return stream.listen(new StreamingCall(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
   }
-  const timeoutMs = Math.min(
-    parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity,
-    longestMsOf(path, service.limits),
-  );
   if (method) stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, maxMessageBytes }));
 }
 

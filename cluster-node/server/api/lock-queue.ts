@@ -15,7 +15,7 @@ import type { KeyRange } from '../../kv/store.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import type { Caller } from './caller.ts';
 import { explain, fail, failAfterWrite } from './calls.ts';
-import type { NodePort } from './port.ts';
+import type { ClientCall, NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 
 const PROPOSAL_MS = 7000;
@@ -35,14 +35,16 @@ export class LockQueue {
   readonly #user: string | undefined;
   readonly #author: AuthorText;
   readonly #mostBytes: number;
+  readonly #call: ClientCall | undefined;
 
   /** Throws GrpcError for an invalid token. */
   constructor(
     port: NodePort,
     caller: Pick<Caller, 'user' | 'author' | 'isPatient'>,
-    maxRequestBytes = DEFAULT_REQUEST_BYTES,
+    { maxRequestBytes = DEFAULT_REQUEST_BYTES, call }: { maxRequestBytes?: number; call?: ClientCall } = {},
   ) {
     this.#port = port;
+    this.#call = call;
     this.#user = caller.user();
     this.#author = caller.author();
     this.#isPatient = caller.isPatient;
@@ -83,7 +85,7 @@ export class LockQueue {
     } catch (error) {
       // If the lease was granted here, a retry gets a new one and would wait behind this key. So the key is deleted,
       // or else the client is told that the outcome is unknown.
-      if (lease === 0n) await this.leave(place).catch(() => failAfterWrite(error));
+      if (lease === 0n) await this.#cleanUp(deletionOf(key, createRevision)).catch(() => failAfterWrite(error));
       else await this.#stopWaiting(name, place).catch(() => undefined);
       throw error;
     }
@@ -129,9 +131,18 @@ export class LockQueue {
     return this.#watch(rangeBelow(name), onChange);
   }
 
-  async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
+  txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
+    return this.#txn(request, this.#call);
+  }
+
+  /** A transaction that is sent even if the client has gone. */
+  #cleanUp(request: pb.TxnRequest): Promise<pb.TxnResponse> {
+    return this.#txn(request, undefined);
+  }
+
+  async #txn(request: pb.TxnRequest, call: ClientCall | undefined): Promise<pb.TxnResponse> {
     if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) fail(etcdErrors.requestTooLarge);
-    const result = await this.#propose({ kind: 'txn', request }).catch(explain);
+    const result = await this.#propose({ kind: 'txn', request }, call).catch(explain);
     // etcd passes on only the message of an error from its store.
     if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
@@ -149,22 +160,22 @@ export class LockQueue {
       target: pb.Compare_CompareTarget.CREATE,
       targetUnion: { $case: 'createRevision', value: createRevision - 1n },
     });
-    await this.txn({
+    await this.#cleanUp({
       compare: [noneIsEarlier],
       success: [],
       failure: [{ request: { $case: 'requestTxn', value: deletionOf(key, createRevision) } }],
     });
   }
 
-  #propose(operation: Operation) {
+  #propose(operation: Operation, call: ClientCall | undefined) {
     const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
-    return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS });
+    return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS, counted: call });
   }
 
   async #grant(): Promise<bigint> {
     const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
     const request = { ID, TTL: OWN_LEASE_SECONDS };
-    const result = await this.#propose({ kind: 'leaseGrant', request }).catch(explain);
+    const result = await this.#propose({ kind: 'leaseGrant', request }, this.#call).catch(explain);
     if (result.kind === 'error') fail(result.error);
     return ID;
   }

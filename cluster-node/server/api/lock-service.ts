@@ -19,7 +19,7 @@ import type { NodePort } from './port.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
-type QueueOf = (caller: Caller) => LockQueue;
+type QueueOf = (caller: Caller, call: Pick<Speaker, 'counted'>) => LockQueue;
 
 export function lockMethods(
   port: NodePort,
@@ -27,7 +27,7 @@ export function lockMethods(
   sharing: FairSharing,
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
-  const queueOf: QueueOf = (caller) => new LockQueue(port, caller, maxRequestBytes);
+  const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
   return [
     [
       '/v3lockpb.Lock/Lock',
@@ -36,7 +36,7 @@ export function lockMethods(
         { request: lock.LockRequest, response: lock.LockResponse },
         async ({ name, lease }, caller, call) => {
           if (lease === 0n) sharing.checkLeaseShare(call.counted);
-          const queue = queueOf(caller);
+          const queue = queueOf(caller, call);
           const { key } = await queue.enter({ name, lease }, call.signal, call.onWait).catch((error: unknown) => {
             if (call.signal.aborted) noteAbandonedWait(port, lease, queue.first(name));
             throw error;
@@ -47,15 +47,19 @@ export function lockMethods(
     ],
     [
       '/v3lockpb.Lock/Unlock',
-      patient(sharing, { request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, caller) => {
-        const value = pb.DeleteRangeRequest.fromPartial({ key });
-        await queueOf(caller).txn({
-          compare: [],
-          success: [{ request: { $case: 'requestDeleteRange', value } }],
-          failure: [],
-        });
-        return { header: headers.now() };
-      }),
+      patient(
+        sharing,
+        { request: lock.UnlockRequest, response: lock.UnlockResponse },
+        async ({ key }, caller, call) => {
+          const value = pb.DeleteRangeRequest.fromPartial({ key });
+          await queueOf(caller, call).txn({
+            compare: [],
+            success: [{ request: { $case: 'requestDeleteRange', value } }],
+            failure: [],
+          });
+          return { header: headers.now() };
+        },
+      ),
     ],
     ...electionMethods(headers, queueOf, sharing),
   ];
@@ -70,7 +74,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
         { request: election.CampaignRequest, response: election.CampaignResponse },
         async ({ name, lease, value }, caller, call) => {
           if (lease === 0n) sharing.checkLeaseShare(call.counted);
-          const place = await queueOf(caller).enter({ name, lease, value }, call.signal, call.onWait);
+          const place = await queueOf(caller, call).enter({ name, lease, value }, call.signal, call.onWait);
           const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
           return { header: headers.now(), leader };
         },
@@ -81,9 +85,9 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
       patient(
         sharing,
         { request: election.ProclaimRequest, response: election.ProclaimResponse },
-        async ({ leader, value }, caller) => {
+        async ({ leader, value }, caller, call) => {
           const { key, rev, lease } = leader ?? fail(LEADER_MISSING);
-          await queueOf(caller).proclaim({ key, createRevision: rev, lease }, value);
+          await queueOf(caller, call).proclaim({ key, createRevision: rev, lease }, value);
           return { header: headers.now() };
         },
       ),
@@ -93,9 +97,10 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
       patient(
         sharing,
         { request: election.LeaderRequest, response: election.LeaderResponse },
-        async ({ name }, caller) => {
-          await queueOf(caller).catchUp();
-          const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
+        async ({ name }, caller, call) => {
+          await queueOf(caller, call).catchUp();
+          const kv =
+            queueOf(caller, call).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
           return { header: headers.now(), kv };
         },
       ),
@@ -105,9 +110,9 @@ function electionMethods(headers: Headers, queueOf: QueueOf, sharing: FairSharin
       patient(
         sharing,
         { request: election.ResignRequest, response: election.ResignResponse },
-        async ({ leader }, caller) => {
+        async ({ leader }, caller, call) => {
           const { key, rev } = leader ?? fail(LEADER_MISSING);
-          await queueOf(caller).leave({ key, createRevision: rev });
+          await queueOf(caller, call).leave({ key, createRevision: rev });
           return { header: headers.now() };
         },
       ),
@@ -127,7 +132,7 @@ function observation(speaker: Speaker, headers: Headers, queueOf: QueueOf): Conv
   };
   const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
-    const queue = queueOf(speaker.caller);
+    const queue = queueOf(speaker.caller, speaker);
     const look = () => {
       try {
         tell(queue.first(name));

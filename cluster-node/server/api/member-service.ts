@@ -82,8 +82,8 @@ async function update(port: NodePort, { ID, peerURLs }: pb.MemberUpdateRequest, 
   return port.members;
 }
 
-async function change(port: NodePort, wanted: ConfigurationChange, { timeoutMs }: Call): Promise<readonly Member[]> {
-  const outcome = await port.changeMembers(wanted, timeoutMs);
+async function change(port: NodePort, wanted: ConfigurationChange, call: Call): Promise<readonly Member[]> {
+  const outcome = await port.changeMembers(wanted, call.timeoutMs, call.counted);
   if (outcome.kind === 'notLeader') fail(etcdErrors.noLeader);
   if (outcome.kind === 'unknown') fail(etcdErrors.timeout);
   if (outcome.kind === 'refused') {

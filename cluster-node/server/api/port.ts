@@ -47,6 +47,20 @@ export interface Passwords {
   matches(password: string, hash: string, owner?: KeyedClient): Promise<boolean>;
 }
 
+/**
+ * The call that a write belongs to. The write is not sent once the client has left or the deadline has passed. This takes
+ * the place of an AbortSignal, which is too expensive to create for every put.
+ */
+export interface ClientCall {
+  /** How the client left without its answer. null: it has not. */
+  readonly departure: 'cancelled' | 'timedOut' | null;
+  /** Monotonic. */
+  readonly deadlineMs: number;
+  /** The node sets both for the call's latest write. When the client leaves, the function is called with the number. */
+  proposal: number;
+  onDeparture: ((proposal: number) => void) | null;
+}
+
 /** On whose behalf the node writes or reads. It is left out for the node's own requests. */
 export interface Requester {
   readonly user?: string | undefined;
@@ -54,6 +68,8 @@ export interface Requester {
   readonly author?: AuthorText;
   /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
   readonly isPatient: boolean;
+  /** Left out for a write that must happen even if the client has gone. */
+  readonly call?: ClientCall | undefined;
   /**
    * Gives the part of the operation that is logged. It is called while the machine is in exactly the state that the
    * entry will be applied to, and must not throw. Such a request needs this node to lead, and is not retried.
@@ -73,7 +89,7 @@ export interface NodePort {
   /** True for this node itself. */
   isConnected(member: MemberSlot): boolean;
   /** Asks the leader, wherever it is. */
-  changeMembers(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome>;
+  changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<ChangeOutcome>;
   readonly machine: KeyValueMachine;
   /** The size at which the database refuses puts. null: unknown yet. */
   readonly quotaBytes: number | null;
@@ -102,7 +118,7 @@ export interface NodePort {
   /**
    * Replicates the operation and gives its result once it is applied on this node: exactly once, however often the
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
-   * by 100 ms or one tick of the node.
+   * by 100 ms or one tick of the node. If the client leaves after the operation was sent, this still waits for the result.
    */
   propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */

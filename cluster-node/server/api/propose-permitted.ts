@@ -8,16 +8,23 @@ import type { OperationResult } from '../../kv/execute.ts';
 import { isConditionalPut } from '../../kv/transaction.ts';
 import type { Caller } from './caller.ts';
 import { runSteps } from './later-steps.ts';
-import type { NodePort } from './port.ts';
+import type { ClientCall, NodePort } from './port.ts';
+
+interface ProposingCall {
+  readonly caller: Pick<Caller, 'user' | 'author' | 'isPatient'>;
+  readonly timeoutMs: number;
+  /** See `Requester.call`. */
+  readonly counted: ClientCall | undefined;
+}
 
 /** Like `NodePort.propose`. Throws GrpcError for an invalid token. */
 export function proposePermitted(
   port: NodePort,
   operation: Operation,
-  { caller, timeoutMs }: { caller: Pick<Caller, 'user' | 'author' | 'isPatient'>; timeoutMs: number },
+  { caller, timeoutMs, counted }: ProposingCall,
 ): Promise<OperationResult> {
   const propose = (user: string | undefined): Promise<OperationResult> => {
-    const by = { user, author: caller.author(), isPatient: caller.isPatient };
+    const by = { user, author: caller.author(), isPatient: caller.isPatient, call: counted };
     if (operation.kind !== 'txn' || isConditionalPut(operation.request)) return port.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
       refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);

@@ -53,14 +53,14 @@ const hasNewKeys = (lease: Readonly<HeldLease>, { attachedUpTo = Infinity }: Rev
 async function revoke(
   port: NodePort,
   order: RevokeGranted & { readonly batch: readonly Readonly<HeldLease>[] },
-  { caller, timeoutMs }: Call,
+  { caller, timeoutMs, counted }: Call,
 ): Promise<number> {
   let covered = order.batch;
   const narrow = (): Operation => {
     covered = covered.filter((lease) => port.machine.leases.get(lease.id) === lease && !hasNewKeys(lease, order));
     return { kind: 'leaseEnd', request: covered };
   };
-  const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, narrow };
+  const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted, narrow };
   const result = await port.propose({ kind: 'leaseEnd', request: covered }, timeoutMs, by).catch(explain);
   return result.kind === 'error' ? fail(result.error) : covered.length;
 }

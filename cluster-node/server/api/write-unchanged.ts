@@ -42,7 +42,7 @@ export function writeUnchangedMethod(port: NodePort, { maxRequestBytes }: Reques
       checked.written = unchanged.length;
       return { ...transactionOf(unchanged), ...size };
     };
-    const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient };
+    const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
     const result = await port.propose(all, timeoutMs, { ...by, narrow }).catch(explain);
     if (result.kind === 'error') fail(result.error);
     if (checked.error) fail(checked.error);

@@ -1,5 +1,11 @@
 /** The node as the client API (api/) sees it. Requests wait here until they are answered. */
-import { type NodePort, NodeUnavailableError, type Requester, type SnapshotSource } from '../api/port.ts';
+import {
+  type ClientCall,
+  type NodePort,
+  NodeUnavailableError,
+  type Requester,
+  type SnapshotSource,
+} from '../api/port.ts';
 import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { ConfigurationChange, Member } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
@@ -208,8 +214,8 @@ export class ClientPort implements NodePort {
     return this.#parts.membership.configuration.nextMemberSlot;
   }
 
-  changeMembers(change: ConfigurationChange, timeoutMs: number) {
-    return this.#parts.memberChanges.request(change, timeoutMs);
+  changeMembers(change: ConfigurationChange, timeoutMs: number, call?: ClientCall) {
+    return this.#parts.memberChanges.request(change, timeoutMs, call);
   }
 
   isConnected(member: MemberSlot): boolean {
@@ -263,11 +269,11 @@ export class ClientPort implements NodePort {
     if (by?.narrow !== undefined) {
       const { narrow } = by;
       loop.reserve(request, () => encodeCommand(envelope, narrow()));
-      return pending.proposal(sequence, timeoutMs);
+      return pending.proposal(sequence, timeoutMs, by.call);
     }
     const value = encodeCommand(envelope, operation);
     meters.tally.counts.requestBytes += value.length;
-    const result = pending.proposal(sequence, timeoutMs);
+    const result = pending.proposal(sequence, timeoutMs, by?.call);
     loop.submit({ kind: 'propose', request, value, waitMs: leaderWaitMs(timeoutMs, by) });
     return result;
   }

@@ -1,5 +1,5 @@
 /** Client calls that wait at this node: operations until they are applied here, reads until this node has caught up. */
-import { NodeUnavailableError } from '../api/port.ts';
+import { type ClientCall, NodeUnavailableError } from '../api/port.ts';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { NumberMap } from '../../shared/basics/number-map.ts';
 import type { OperationResult } from '../../kv/execute.ts';
@@ -42,38 +42,68 @@ interface Waiting<T> {
   readonly resolve: (value: T) => void;
   readonly reject: (error: Error) => void;
   readonly deadlineMs: number;
-  /** Until then a read is repeated when it finds no leader. */
+  /** Until then a read is repeated when it finds no leader, and an abandoned write waits for its result. */
   readonly waitsUntilMs: number;
   /** What a read is told at its deadline. */
   readonly obstacle: 'timeout' | 'noLeader';
+  readonly client: ClientCall | undefined;
+  /** A write that is not sent any more. A copy that has left this node may still be applied. */
+  readonly isAbandoned: boolean;
 }
 
 /** Waiting calls by sequence number. Sequence numbers only ascend. */
 class WaitingCalls<T> {
   readonly #calls = new Dated<Waiting<T>>();
-  /** No call with a lower number waits. */
+  /** No call with a lower number is wanted. */
   #first = 0;
+  #last = 0;
 
   get size(): number {
     return this.#calls.size;
   }
-  /** Lowest sequence number that still waits; undefined when none does. */
+  /** Lowest sequence number that is still wanted; undefined when none is. */
   get first(): number | undefined {
     if (this.#calls.size === 0) return undefined;
-    while (!this.#calls.has(this.#first)) this.#first += 1;
-    return this.#first;
+    for (; this.#first <= this.#last; this.#first += 1) if (this.isWanted(this.#first)) return this.#first;
+    return undefined;
   }
 
   has(sequence: number): boolean {
     return this.#calls.has(sequence);
   }
 
-  add(sequence: number, deadlineMs: number, waitsUntilMs = 0): Promise<T> {
+  get(sequence: number): Waiting<T> | undefined {
+    return this.#calls.get(sequence);
+  }
+
+  isWanted(sequence: number): boolean {
+    return this.#calls.get(sequence)?.isAbandoned === false;
+  }
+
+  add(sequence: number, times: Pick<Waiting<T>, 'deadlineMs' | 'waitsUntilMs'>, client?: ClientCall): Promise<T> {
+    const { deadlineMs, waitsUntilMs } = times;
     if (this.#calls.size === 0) this.#first = sequence;
     if (sequence < this.#first) throw new Error(`call ${sequence} comes after call ${this.#first}`);
+    this.#last = sequence;
     return new Promise<T>((resolve, reject) => {
-      this.#calls.set(sequence, { resolve, reject, deadlineMs, waitsUntilMs, obstacle: 'timeout' });
+      this.#calls.set(sequence, {
+        resolve,
+        reject,
+        deadlineMs,
+        waitsUntilMs,
+        obstacle: 'timeout',
+        client,
+        isAbandoned: false,
+      });
     });
+  }
+
+  /** Returns whether the call was wanted until now. */
+  abandon(sequence: number): boolean {
+    const call = this.#calls.get(sequence);
+    if (call === undefined || call.isAbandoned) return false;
+    this.#calls.set(sequence, { ...call, deadlineMs: call.waitsUntilMs, isAbandoned: true });
+    return true;
   }
 
   /** The call has found no leader. Returns whether it goes on waiting for one. */
@@ -82,10 +112,6 @@ class WaitingCalls<T> {
     if (call === undefined || nowMs >= call.waitsUntilMs) return false;
     this.#calls.set(sequence, { ...call, deadlineMs: call.waitsUntilMs, obstacle: 'noLeader' });
     return true;
-  }
-
-  obstacleOf(sequence: number): UnavailableReason {
-    return this.#calls.get(sequence)?.obstacle ?? 'timeout';
   }
 
   /** Has no effect on a call that has ended; nor has `reject`. */
@@ -121,7 +147,7 @@ interface SharedRead {
 export interface PendingParts {
   /** Monotonic milliseconds. */
   nowMs(): number;
-  /** The core may stop trying. */
+  /** The core must not send the request any more. */
   abandon(sequence: number): void;
   startRead(sequence: number): void;
   onWriteFailed(reason: UnavailableReason): void;
@@ -153,14 +179,31 @@ export class PendingCalls {
     return this.#proposals.size + this.#reads.size - Number(this.#reads.has(this.#ownRead));
   }
 
-  /** A number for a proposal, and the number below which all proposals of this run have finished. */
+  /** A number for a proposal, and the number below which all proposals of this run have finished or were abandoned. */
   next(): { sequence: number; acknowledgedBelow: number } {
     const sequence = this.#nextSequence++;
     return { sequence, acknowledgedBelow: this.#proposals.first ?? sequence };
   }
 
-  proposal(sequence: number, timeoutMs: number): Promise<OperationResult> {
-    return this.#proposals.add(sequence, this.#parts.nowMs() + timeoutMs);
+  /**
+   * The proposal is abandoned when its client leaves, or at the client's deadline. If it was sent by then, it still waits
+   * for its result: the caller may have to undo it, and keeps the client's budget while the cluster works on it.
+   */
+  proposal(sequence: number, timeoutMs: number, client?: ClientCall): Promise<OperationResult> {
+    const nowMs = this.#parts.nowMs();
+    const waitsUntilMs = nowMs + timeoutMs;
+    const deadlineMs = Math.min(waitsUntilMs, client?.deadlineMs ?? Infinity);
+    const result = this.#proposals.add(sequence, { deadlineMs, waitsUntilMs }, client);
+    if (client === undefined) return result;
+    client.proposal = sequence;
+    client.onDeparture = this.#abandon;
+    if (client.departure !== null || deadlineMs <= nowMs) this.#abandon(sequence);
+    return result;
+  }
+
+  /** Whether the proposal may still be sent. */
+  isWanted(sequence: number): boolean {
+    return this.#proposals.isWanted(sequence);
   }
 
   /** One request to the leader serves every read that starts before the core takes it (`readTaken`). */
@@ -168,7 +211,7 @@ export class PendingCalls {
     const sequence = this.#nextSequence++;
     const nowMs = this.#parts.nowMs();
     this.#joinRead(sequence, sequence);
-    return this.#reads.add(sequence, nowMs + timeoutMs, nowMs + leaderWaitMs);
+    return this.#reads.add(sequence, { deadlineMs: nowMs + timeoutMs, waitsUntilMs: nowMs + leaderWaitMs });
   }
 
   /** A read for the node itself, one at a time. It is not in `size`, where it would look like a client that waits. */
@@ -181,13 +224,14 @@ export class PendingCalls {
   expire(): void {
     const nowMs = this.#parts.nowMs();
     for (const sequence of this.#proposals.overdue(nowMs)) {
+      this.#abandon(sequence);
+      if (nowMs < (this.#proposals.get(sequence)?.waitsUntilMs ?? Infinity)) continue;
       this.#proposals.reject(sequence, 'timeout', true);
       this.#withheld.delete(sequence);
       this.#parts.onWriteFailed('timeout');
-      this.#parts.abandon(sequence);
     }
     for (const sequence of this.#reads.overdue(nowMs))
-      this.#reads.reject(sequence, this.#reads.obstacleOf(sequence), false);
+      this.#reads.reject(sequence, this.#reads.get(sequence)?.obstacle ?? 'timeout', false);
     for (const sequence of this.#sharedReads.overdue(nowMs)) {
       this.#takeReaders(sequence);
       this.#parts.abandon(sequence);
@@ -219,8 +263,7 @@ export class PendingCalls {
   }
 
   refused(sequence: number, reason: 'busy' | 'noLeader'): void {
-    if (this.#proposals.has(sequence)) this.#parts.onWriteFailed(reason);
-    this.#proposals.reject(sequence, reason, false);
+    this.#refuseProposal(sequence, reason);
     for (const reader of this.#takeReaders(sequence)) {
       const isKept = reason === 'noLeader' && this.#reads.keepWaiting(reader, this.#parts.nowMs());
       if (isKept) this.#joinRead(reader, this.#nextSequence++);
@@ -247,6 +290,19 @@ export class PendingCalls {
     this.#proposals.rejectAll('stopping', true);
     this.#reads.rejectAll('stopping', false);
     for (const sequence of this.#sharedReads.keys()) this.#takeReaders(sequence);
+  }
+
+  readonly #abandon = (sequence: number): void => {
+    if (this.#proposals.abandon(sequence)) this.#parts.abandon(sequence);
+  };
+
+  #refuseProposal(sequence: number, obstacle: 'busy' | 'noLeader'): void {
+    const proposal = this.#proposals.get(sequence);
+    if (proposal === undefined) return;
+    const reason = proposal.isAbandoned && obstacle === 'busy' ? 'timeout' : obstacle;
+    // A write that its client has cancelled in time has not failed, unless it had no leader to go to.
+    if (reason !== 'timeout' || proposal.client?.departure !== 'cancelled') this.#parts.onWriteFailed(reason);
+    this.#proposals.reject(sequence, reason, false);
   }
 
   /** `sequence` numbers the request to the leader, if a new one is needed. */

@@ -61,6 +61,8 @@ export interface CoreParts {
   readonly onInstall: (slot: Slot) => void;
   /** The core has processed a tick and all inputs before it. */
   readonly onTicked: () => void;
+  /** The core is about to process the inputs of this turn. Requests whose deadline has passed must be abandoned now. */
+  readonly onDraining?: () => void;
   /** The core has processed the inputs of this turn. */
   readonly onDrained?: () => void;
 }
@@ -71,6 +73,12 @@ const LAZY_FLUSH_MS = 200;
 const APPLY_MS = 5;
 /** With this much decided and not applied, the node takes no more entries. */
 const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
+/** Ticks come at least every 100 ms. After this long without a turn, the process has stood still. */
+const STALL_MS = 250;
+/** The end of a connection is read one turn of the event loop after its last request, which may itself take two. */
+const TURNS_AFTER_STALL = 2;
+/** Fills a reserved slot whose request was abandoned. */
+const NO_OP = new Uint8Array(0);
 
 function isProposal(input: Input | undefined): boolean {
   return input?.kind === 'propose' || (input?.kind === 'message' && input.message.kind === 'forward');
@@ -91,7 +99,10 @@ export class CoreLoop {
   readonly #events: CoreEvent[] = [];
   /** Makes the values of reservations, by the sequence of their request. */
   readonly #reserved = new Map<number, () => Uint8Array>();
+  /** Requests that were abandoned in this turn, by their sequence. */
+  readonly #abandoned = new Map<number, RequestId>();
   #isDrainDue = false;
+  #drainedAtMs = Number.POSITIVE_INFINITY;
   #isTickDue = false;
   #durableUpTo = 0;
   readonly #held = new HeldMessages();
@@ -107,11 +118,13 @@ export class CoreLoop {
 
   /**
    * Inputs of one event-loop turn are processed together, and a tick comes last. So a node whose own event loop was
-   * late reads the messages that have arrived meanwhile before it decides that the others are silent.
+   * late reads the messages that have arrived meanwhile before it decides that the others are silent. An `abandon` comes
+   * first, because any other input may make the core send the request.
    */
   submit(input: Input): void {
     if (this.#isStopped) return;
     if (input.kind === 'tick') this.#isTickDue = true;
+    else if (input.kind === 'abandon') this.#abandoned.set(input.request.sequence, input.request);
     else this.#inputs.push(input);
     this.#drainSoon();
   }
@@ -150,11 +163,19 @@ export class CoreLoop {
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
     this.#parts.log.attend();
-    setImmediate(() => {
-      this.#isDrainDue = false;
-      this.#drain();
-      this.#parts.onDrained?.();
-    });
+    setImmediate(() => this.#onTurn(TURNS_AFTER_STALL));
+  }
+
+  /** After a stall, the sockets may hold requests whose clients have left since. Those departures are read first. */
+  #onTurn(spareTurns: number): void {
+    const nowMs = this.#parts.nowMs();
+    if (spareTurns > 0 && nowMs - this.#drainedAtMs > STALL_MS)
+      return void setImmediate(() => this.#onTurn(spareTurns - 1));
+    this.#drainedAtMs = nowMs;
+    this.#parts.onDraining?.();
+    this.#isDrainDue = false;
+    this.#drain();
+    this.#parts.onDrained?.();
   }
 
   #drain(): void {
@@ -212,7 +233,27 @@ export class CoreLoop {
     }
   }
 
+  #takeAbandoned(): void {
+    const abandoned = new Map(this.#abandoned);
+    this.#abandoned.clear();
+    const inputs = this.#inputs;
+    this.#inputs = [];
+    for (const input of inputs) {
+      if (input.kind === 'propose' && abandoned.has(input.request.sequence))
+        this.#parts.onRefused(input.request, 'busy');
+      else this.#inputs.push(input);
+    }
+    for (const [sequence, request] of abandoned) {
+      if (this.#reserved.has(sequence)) {
+        // The leader's queue waits for a value for this slot.
+        this.#reserved.set(sequence, () => NO_OP);
+        this.#parts.onRefused(request, 'busy');
+      } else this.#obeyAll(this.#core.step({ kind: 'abandon', request }, this.#parts.nowMs()));
+    }
+  }
+
   #takeInputs(): void {
+    if (this.#abandoned.size > 0 && !this.#isStopped) this.#takeAbandoned();
     // Carrying out an effect may add inputs; they are processed in the same turn.
     for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
       const input = this.#inputs[at] as Input;

@@ -9,6 +9,7 @@ import type { ConfigurationChange } from '../../shared/contract/cluster/configur
 import type { ChangeCall, ChangeOutcome } from '../../shared/contract/calls/member-call.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import type { ClientCall } from '../api/port.ts';
 import type { Reconfiguring } from './reconfiguring.ts';
 
 const DECIDED_WITHIN_MS = 5000;
@@ -34,10 +35,11 @@ export class MemberChanges {
     this.#parts = parts;
   }
 
-  /** Asks again only after `notLeader`, which means that nothing was proposed. */
-  async request(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome> {
-    const endMs = performance.now() + timeoutMs;
+  /** Asks again only after `notLeader`, which means that nothing was proposed, and only while the client waits. */
+  async request(change: ConfigurationChange, timeoutMs: number, call?: ClientCall): Promise<ChangeOutcome> {
+    const endMs = Math.min(performance.now() + timeoutMs, call?.deadlineMs ?? Infinity);
     while (performance.now() < endMs) {
+      if (call?.departure) break;
       const outcome = await this.#askLeader(change, endMs - performance.now());
       if (outcome.kind !== 'notLeader') return outcome;
       await sleep(ASK_AGAIN_MS);

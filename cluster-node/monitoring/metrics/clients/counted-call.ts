@@ -43,6 +43,11 @@ export class CountedCall {
   /** Not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
+  /** The next four make it a `ClientCall` (server/api/port.ts). */
+  departure: 'cancelled' | 'timedOut' | null = null;
+  deadlineMs = Number.POSITIVE_INFINITY;
+  proposal = 0;
+  onDeparture: ((proposal: number) => void) | null = null;
   /** null: the call has ended, or is a probe. */
   #sink: CallSink | null;
 
@@ -99,9 +104,10 @@ export class CountedCall {
   closed(timeoutMs = Number.POSITIVE_INFINITY): void {
     if (this.#sink === null) return;
     const waitedMs = this.#sink.nowMs() - this.startedAtMs;
-    if (this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs))
-      this.#end(grpcCode.deadlineExceeded, 'timedOut');
-    else this.#end(grpcCode.cancelled, 'cancelled');
+    const isLate = this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs);
+    this.departure = isLate ? 'timedOut' : 'cancelled';
+    this.#end(isLate ? grpcCode.deadlineExceeded : grpcCode.cancelled, this.departure);
+    this.onDeparture?.(this.proposal);
   }
 
   #end(code: number, outcome: CallOutcome | null): void {

@@ -9,6 +9,7 @@
  */
 import type { Socket } from 'node:net';
 import { NumberMap } from '../../../shared/basics/number-map.ts';
+import { onClientGone } from '../../net/client-gone.ts';
 import { FrameInput } from './frame-input.ts';
 import { noTable } from './header-block.ts';
 import { HeaderDecoder, type RequestHeaders } from './header-decoder.ts';
@@ -93,7 +94,7 @@ export class Http2Connection implements StreamHost {
     this.#pings = new Pings(this.output);
     this.#sendSettings();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
-    socket.on('close', () => this.#end());
+    onClientGone(socket, () => this.#end());
   }
 
   /** No more input is processed; the socket may still have output to send. */

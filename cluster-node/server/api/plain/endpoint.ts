@@ -1,10 +1,11 @@
 /** Everything on the client port that is not gRPC, over HTTP/1.1 and HTTP/2: the gateway and the status pages. */
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
+import { onClientGone } from '../../net/client-gone.ts';
 import { ByteAccount } from '../byte-budget.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { Http2Stream } from '../http2/stream.ts';
-import { answerHttp1, answerHttp2, headersOf, type PlainHandler, pathOf } from './exchange.ts';
+import { answerHttp1, answerHttp2, headersOf, type OpenAnswers, type PlainHandler, pathOf } from './exchange.ts';
 import { answerGateway, refuseBody, type GatewayParts } from './gateway.ts';
 import { type ObservedNode, STATUS_PATHS, StatusPages } from './status-pages.ts';
 
@@ -25,10 +26,11 @@ export interface PlainEndpointOptions {
 export class PlainEndpoint {
   readonly #options: PlainEndpointOptions;
   readonly #pages: StatusPages;
-  readonly #sockets = new Map<Socket, GatewayParts>();
+  readonly #sockets = new Map<Socket, { readonly gateway: GatewayParts; readonly open: OpenAnswers }>();
   readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
-    const gateway = this.#sockets.get(request.socket);
-    if (gateway === undefined) return void response.destroy();
+    const connection = this.#sockets.get(request.socket);
+    if (connection === undefined) return void response.destroy();
+    const { gateway, open } = connection;
     const handle = this.#handlerFor(gateway);
     answerHttp1(
       { request, response },
@@ -36,6 +38,7 @@ export class PlainEndpoint {
         maxBytes: maxBodyBytes(gateway),
         room: new ByteAccount(gateway.connection.current.budget),
         stalledMs: this.#options.stalledMs,
+        open,
         onRefused: (status) => refuseBody(gateway, { path: pathOf(request.url), headers: headersOf(request) }, status),
         handle: (asked, answer) => {
           this.#options.onRequest(request.socket);
@@ -71,7 +74,9 @@ export class PlainEndpoint {
 
   /** Takes over a connection that does not speak HTTP/2. Anything but HTTP/1.1 closes it. */
   serveSocket(socket: Socket, gateway: GatewayParts): void {
-    this.#sockets.set(socket, gateway);
+    const open: OpenAnswers = new Set();
+    this.#sockets.set(socket, { gateway, open });
+    onClientGone(socket, () => open.forEach((answer) => answer.close()));
     socket.on('close', () => this.#sockets.delete(socket));
     this.#http1.emit('connection', socket);
   }

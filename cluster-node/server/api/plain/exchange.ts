@@ -100,12 +100,15 @@ export class Body {
 const STREAM_BYTES = 8 * 1024;
 const NOTHING = (): void => {};
 
+/** The unfinished answers of one HTTP/1.1 connection. Close them when the client has gone. */
+export type OpenAnswers = Set<{ close(): void }>;
+
 export function answerHttp1(
   { request, response }: { request: IncomingMessage; response: ServerResponse },
-  serving: Serving & { readonly stalledMs: number },
+  serving: Serving & { readonly stalledMs: number; readonly open: OpenAnswers },
 ): void {
   const body = new Body(serving);
-  const answer = new Http1Answer(response, serving.room);
+  const answer = new Http1Answer(response, serving);
   // The same rule as for HTTP/2 streams: the timer expires only if the client has neither sent nor read anything.
   response.setTimeout(serving.stalledMs, () => {
     const mayWait = answer.isLasting && !serving.room.isScarce;
@@ -139,19 +142,25 @@ class Http1Answer implements PlainAnswer {
   onClose = NOTHING;
   readonly room: ByteAccount;
   readonly #response: ServerResponse;
+  readonly #open: OpenAnswers;
   #waiting = 0;
 
-  constructor(response: ServerResponse, room: ByteAccount) {
+  constructor(response: ServerResponse, { room, open }: { room: ByteAccount; open: OpenAnswers }) {
     this.#response = response;
     this.room = room;
+    this.#open = open.add(this);
     response.on('close', () => {
-      this.onClose();
+      this.close();
       room.close();
     });
   }
 
   get isOpen(): boolean {
-    return !this.#response.writableEnded && !this.#response.destroyed;
+    return this.#open.has(this) && !this.#response.writableEnded && !this.#response.destroyed;
+  }
+
+  close(): void {
+    if (this.#open.delete(this)) this.onClose();
   }
 
   begin(status: number, type: string): void {

@@ -99,6 +99,7 @@ interface Answering<Method> {
 
 function answerOnce({ call, method, messages, caller, counted, answer, room, parts }: Answering<UnaryMethod>): void {
   const timeoutMs = longestMsOf(call.rpc, parts.service.limits);
+  counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: Answer) => {
     if (response instanceof LongAnswer) sendInPieces({ answer, counted }, response);

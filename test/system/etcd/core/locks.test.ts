@@ -95,7 +95,7 @@ it('gives no lock to a waiter whose lease has ended on the nodes that are ahead'
 });
 
 it('holds the value of an election to the limit on requests', async () => {
-  const queue = new LockQueue(new SingleMachinePort(), nobody, 1000);
+  const queue = new LockQueue(new SingleMachinePort(), nobody, { maxRequestBytes: 1000 });
   const campaign = { name: Buffer.from('leader'), lease: 0n, value: Buffer.alloc(1001) };
   await expect(queue.enter(campaign, new AbortController().signal)).rejects.toThrow('request is too large');
 });
