@@ -15,6 +15,7 @@ const SIMULATIONS = [
   { words: ['--recovery'], seeds: 2000 },
   { words: ['--forgetting'], seeds: 2000 },
   { words: ['--leases'], seeds: 2000 },
+  { words: ['--races'], seeds: 200 },
   { words: ['fleet'], seeds: 3000 },
 ];
 const firstSeed = randomInt(1e6, 1e9);

@@ -2,6 +2,15 @@
 import { parseArgs } from 'node:util';
 import { CONTROLS, type ControlName } from './controls.ts';
 
+const STORIES = {
+  recovery: 'recoveries from a lost majority',
+  forgetting: 'disks that forget confirmed writes',
+  leases: 'leases under changing leaders',
+  races: 'scripted races that random faults rarely produce',
+};
+export type StoryName = keyof typeof STORIES;
+const storyNames = Object.keys(STORIES) as StoryName[];
+
 export interface Arguments {
   /** null: the default for the selected mode. */
   readonly seeds: number | null;
@@ -10,12 +19,8 @@ export interface Arguments {
   /** Run the negative controls, each of which must be caught. */
   readonly controls: boolean;
   readonly control: ControlName | null;
-  /** Simulate recoveries from a lost majority, in place of the protocol alone. */
-  readonly recovery: boolean;
-  /** Likewise, disks that forget what they have confirmed. */
-  readonly forgetting: boolean;
-  /** Likewise, leases under changing leaders. */
-  readonly leases: boolean;
+  /** The kind of story to play, in place of the protocol alone. */
+  readonly story: StoryName | null;
   /** Only these of the seed's faults happen. */
   readonly only: readonly number[] | null;
   readonly json: boolean;
@@ -26,9 +31,8 @@ export const USAGE = `use: --seeds N [--seed FIRST] [--minutes M] [--json]     r
      --seeds 1 --seed S [--only 0,3,…|none] [--trace]        one seed, with these of its faults, in words
      --control NAME                                     with a known bug
      --controls [--seeds N] [--json]                    finds every known bug
-     --recovery [--controls] [--seeds N] [--seed FIRST] [--json]   the same for recoveries from a lost majority
-     --forgetting [--controls] [--seeds N] [--seed FIRST] [--json] the same for disks that forget confirmed writes
-     --leases [--controls] [--seeds N] [--seed FIRST] [--json]     the same for leases under changing leaders
+     --STORY [--controls] [--seeds N] [--seed FIRST] [--json]   the same for one kind of story:
+${storyNames.map((name) => `       --${name.padEnd(12)}${STORIES[name]}`).join('\n')}
      fleet --help                                       operators who change a simulated fleet
 known bugs: ${Object.keys(CONTROLS).join(', ')}
 `;
@@ -44,9 +48,7 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
         minutes: { type: 'string' },
         controls: { type: 'boolean', default: false },
         control: { type: 'string' },
-        recovery: { type: 'boolean', default: false },
-        forgetting: { type: 'boolean', default: false },
-        leases: { type: 'boolean', default: false },
+        ...Object.fromEntries(storyNames.map((name) => [name, { type: 'boolean' } as const])),
         only: { type: 'string' },
         json: { type: 'boolean', default: false },
         trace: { type: 'boolean', default: false },
@@ -62,11 +64,11 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
     if (only?.some((index) => !Number.isSafeInteger(index))) return '--only takes numbers of faults';
     const control = values.control ?? null;
     if (control !== null && !isControl(control)) return `there is no known bug "${control}"`;
-    const { controls, recovery, forgetting, leases, json, trace } = values;
-    const stories = (['recovery', 'forgetting', 'leases'] as const).filter((story) => values[story]);
+    const { controls, json, trace } = values;
+    const stories = storyNames.filter((name) => name in values);
     if (stories.length > 0 && (stories.length > 1 || trace || (control ?? only ?? minutes) !== null))
       return `--${stories[0]} takes only --controls, --seeds, --seed and --json`;
-    return { seeds, firstSeed, minutes, controls, control, recovery, forgetting, leases, only, json, trace };
+    return { seeds, firstSeed, minutes, controls, control, story: stories[0] ?? null, only, json, trace };
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -6,6 +6,7 @@
 import type { Ballot, MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import {
   type Configuration,
+  encodeConfiguration,
   quorumSizesOf,
   votersOf,
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -13,7 +14,7 @@ import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluste
 import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
-import { Votes } from './votes.ts';
+import { areEqual, Votes } from './votes.ts';
 
 /** How many of an answer's topmost slots are looked up. */
 const SLOTS_CHECKED_PER_ANSWER = 32;
@@ -44,6 +45,9 @@ export class Checker {
   #acceptors = new Map<MemberSlot, Acceptor>();
   #proposers = new Map<Ballot, string>();
   #refused = new Set<number>();
+  #compared = new WeakSet<Configuration>();
+  /** The applied slot of the state from which the value of a reservation was made. */
+  #checkedAt = new Map<number, Slot>();
   #stateHashes: number[] = [];
   #carriedOutAt = new Map<number, Slot>();
 
@@ -142,10 +146,17 @@ export class Checker {
 
   /** A node acts by the configuration of the slot after its decided ones, and has delivered exactly those. */
   onStatus(member: MemberSlot, { configuration, decidedUpTo }: CoreStatus, deliveredUpTo: Slot): void {
-    const { configId } = this.votes.configurationAt(decidedUpTo + 1);
+    const chosen = this.votes.configurationAt(decidedUpTo + 1);
+    const { configId } = chosen;
     const at = `member ${member}, slot ${decidedUpTo}`;
     if (configuration.configId !== configId)
       throw new Violation('a node knows its configuration', `${at}: ${configuration.configId}, not ${configId}`);
+    if (
+      !this.#compared.has(configuration) &&
+      !areEqual(encodeConfiguration(configuration), encodeConfiguration(chosen))
+    )
+      throw new Violation('a node knows its configuration', `${at}: another one with the number ${configId}`);
+    this.#compared.add(configuration);
     if (deliveredUpTo !== decidedUpTo) throw new Violation('delivered is decided', `${at}: ${deliveredUpTo}`);
   }
 
@@ -166,6 +177,9 @@ export class Checker {
   onCarriedOut(request: RequestId, slot: Slot): void {
     const number = numberOf(request);
     if (this.#refused.has(number)) throw new Violation('refused is never proposed', `slot ${slot}`);
+    const checkedAt = this.#checkedAt.get(number) ?? slot - 1;
+    if (checkedAt !== slot - 1)
+      throw new Violation('a checked write meets the state that was checked', `slot ${slot}, checked at ${checkedAt}`);
     const earlier = this.#carriedOutAt.get(number);
     if (earlier === undefined) this.#carriedOutAt.set(number, slot);
     else if (earlier !== slot)
@@ -173,6 +187,11 @@ export class Checker {
         'a request is applied once',
         `request ${request.sequence} of member ${request.origin}, life ${request.boot}: slots ${earlier} and ${slot}`,
       );
+  }
+
+  /** The value for a reserved slot was made from a machine that had applied everything up to `appliedUpTo`. */
+  onChecked(request: RequestId, appliedUpTo: Slot): void {
+    this.#checkedAt.set(numberOf(request), appliedUpTo);
   }
 
   /** A client was told that its request is not and will not be proposed. */

@@ -9,8 +9,6 @@ import { LockClient } from './locks.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
 import type { SeededWorld } from './world.ts';
 
-/** Clients give up after this long in the safety phase. */
-const CLIENT_TIMEOUT_MS = 3000;
 const FIRST_LOCK_STREAM = 1000;
 
 interface Waiting {
@@ -70,7 +68,7 @@ export class Clients {
   giveUp(): RequestId[] {
     const old = this.locks.giveUp();
     for (const { request, operation } of this.#waiting.values()) {
-      if (this.#world.nowMs - operation.calledAtMs < CLIENT_TIMEOUT_MS) break;
+      if (this.#world.nowMs - operation.calledAtMs < this.#world.habits.patienceMs) break;
       old.push(request);
     }
     for (const { sequence } of old) this.#waiting.delete(sequence);
@@ -104,11 +102,11 @@ export class Clients {
 
   onRefused(request: RequestId, reason: 'busy' | 'noLeader'): void {
     this.locks.onGivenBack(request);
+    this.#world.checker.onRefused(request);
     const waiting = this.#waiting.get(request.sequence);
     if (waiting === undefined) return;
     this.#waiting.delete(request.sequence);
     waiting.operation.isRefused = true;
-    if (waiting.operation.writes !== null) this.#world.checker.onRefused(request);
     if (reason === 'noLeader' && waiting.operation.calledAtMs >= this.#world.calmSinceMs) this.refusedInCalm += 1;
   }
 

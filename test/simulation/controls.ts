@@ -16,6 +16,10 @@ export interface Control extends MachineRules {
   readonly rules: PaxosRules;
   /** The runtime answers reads from whatever it has applied. */
   readonly readsBeforeApplied: boolean;
+  /** The runtime makes the value of a reservation when it asks for the slot. */
+  readonly checksBeforeReserving: boolean;
+  /** The core does not hear that a client has gone. */
+  readonly ignoresDepartures: boolean;
   /** How fast the clocks run that end leases. */
   readonly leaseClockRate: number;
   /** Each new leader gives all leases their full time again. */
@@ -50,6 +54,8 @@ export interface Control extends MachineRules {
 export const CORRECT: Control = {
   rules: PAXOS_RULES,
   readsBeforeApplied: false,
+  checksBeforeReserving: false,
+  ignoresDepartures: false,
   retriedRequests: 'ignored',
   endsRenewedLeases: false,
   leaseClockRate: 1,
@@ -165,6 +171,8 @@ export const CONTROLS = {
 
   // Requests.
   'takes in requests without bound': runtime({ isUnbounded: true }),
+  'checks a write before its slot is reserved': runtime({ checksBeforeReserving: true }),
+  'sends a write whose client has gone': runtime({ ignoresDepartures: true }),
 
   // Sizes.
   'answers each prepare with everything': runtime({ reportsAll: true }),

@@ -3,7 +3,7 @@
  * every known bug was found), 1 otherwise, 2 on a usage error. A seed that fails is reported with the command that
  * replays it and with as few of its faults as still break the same invariant.
  */
-import { type Arguments, parseArguments, USAGE } from './arguments.ts';
+import { type Arguments, parseArguments, type StoryName, USAGE } from './arguments.ts';
 import { CONTROLS, CORRECT, type ControlName } from './controls.ts';
 import { inWords } from './fault-schedule.ts';
 import { runFleet } from './fleet/fleet-command.ts';
@@ -11,16 +11,25 @@ import { FORGETTING_CONTROLS } from './forgetting/controls.ts';
 import { simulateForgetting } from './forgetting/simulate-forgetting.ts';
 import { LEASE_CONTROLS, simulateLeases } from './leases/simulate-leases.ts';
 import { minimise } from './minimise.ts';
+import { RACES } from './races/races.ts';
+import { simulateRaces } from './races/simulate-races.ts';
 import { RECOVERY_CONTROLS } from './recovery/controls.ts';
 import { simulateRecovery } from './recovery/simulate-recovery.ts';
 import { type SeedResults, SeedRunner } from './seeds.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
-import { runStories } from './stories.ts';
+import { storyCommand } from './stories.ts';
 
 const DEFAULT_SEEDS = 200;
 const MAX_FAILURES = 5;
 /** Each known bug must be found within this many seeds. */
 const CONTROL_SEEDS = 2000;
+
+const STORIES: Record<StoryName, ReturnType<typeof storyCommand>> = {
+  recovery: storyCommand({ simulate: simulateRecovery, controls: RECOVERY_CONTROLS }),
+  forgetting: storyCommand({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }),
+  leases: storyCommand({ simulate: simulateLeases, controls: LEASE_CONTROLS }),
+  races: storyCommand({ simulate: simulateRaces, controls: RACES }),
+};
 
 process.exitCode = await main();
 
@@ -36,10 +45,7 @@ async function main(): Promise<number> {
     process.stderr.write(`${given}\n${USAGE}`);
     return 2;
   }
-  if (given.recovery) return runStories({ simulate: simulateRecovery, controls: RECOVERY_CONTROLS }, given, write);
-  if (given.forgetting)
-    return runStories({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }, given, write);
-  if (given.leases) return runStories({ simulate: simulateLeases, controls: LEASE_CONTROLS }, given, write);
+  if (given.story !== null) return await STORIES[given.story](given, write);
   if (given.controls) return await findControls(given);
   return await runSeeds(given);
 }

@@ -2,9 +2,9 @@
  * One node of a seed: the simulated runtime on a disk that loses things, with snapshots, a small replicated machine and
  * clients. It shows every step to the checker, and has the bug of the control, if there is one.
  */
-import type { MemberSlot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { ballotMemberSlot, type MemberSlot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
-import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
+import { MORE_ON_REQUEST, type PeerMessage, type RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/programs/simulator/runtime.ts';
@@ -26,6 +26,7 @@ export const ELECTION_TIMEOUT_MS = 500;
 const RESTART_MS = 50;
 /** Leases are checked once in this many ticks. */
 const TICKS_PER_LEASE_LOOK = 3;
+const WRITES_PER_RESERVATION = 3;
 
 export class SeededNode extends SimulatedRuntime {
   disk: SimulatedDisk;
@@ -36,6 +37,8 @@ export class SeededNode extends SimulatedRuntime {
   #world: SeededWorld;
   /** Delivered by the core and not applied yet. */
   #delivered: Extract<Effect, { kind: 'deliver' }>[] = [];
+  /** The values of reservations that wait for their slot, by sequence. */
+  readonly #reserved = new Map<number, Uint8Array>();
   #clock = { offsetMs: 0, rate: 1 };
   readonly #effort: Effort;
   /** After this many more effects the node crashes, perhaps in the middle of a step; null: not planned. */
@@ -142,7 +145,15 @@ export class SeededNode extends SimulatedRuntime {
 
   /** A client sends a value to this node. */
   write(key: number, fillBytes: number): void {
-    if (this.isUp) this.give({ kind: 'propose', ...this.clients.write(key, fillBytes) });
+    if (!this.isUp) return;
+    const { habits, isCalm, control, checker } = this.#world;
+    const { request, value } = this.clients.write(key, fillBytes);
+    const mayReserve = habits.reservesSlots && !isCalm && ballotMemberSlot(this.leaderBallot) === this.member;
+    if (!mayReserve || request.sequence % WRITES_PER_RESERVATION > 0)
+      return this.give({ kind: 'propose', request, value });
+    if (control.checksBeforeReserving) checker.onChecked(request, this.machine.appliedUpTo);
+    this.#reserved.set(request.sequence, value);
+    this.give({ kind: 'reserve', request });
   }
 
   read(key: number): void {
@@ -174,6 +185,7 @@ export class SeededNode extends SimulatedRuntime {
     this.#world.network.forget(this.member);
     this.#effort.clear();
     this.#delivered = [];
+    this.#reserved.clear();
     this.#crashAfterEffects = null;
     this.clients.reset(this.life);
     if (isCalm) return;
@@ -204,6 +216,7 @@ export class SeededNode extends SimulatedRuntime {
     if (input.kind === 'snapshotInstalled') this.#install(input.slot);
     // A planned crash may have happened meanwhile.
     if (!this.isUp) return;
+    if (input.kind === 'abandon' && !this.#notesDeparture(core, input.request)) return;
     const effects = core.step(input, this.localMs, this.#world.hasHints && claimsMore(input));
     trace.step(this.member, nowMs, input, effects);
     for (const effect of effects) {
@@ -214,13 +227,31 @@ export class SeededNode extends SimulatedRuntime {
       this.#world.checker.onStatus(this.member, core.status(this.localMs), this.decidedUpTo);
     this.#isUnchecked = false;
     const workMs = this.#effort.workMs(input, effects);
+    for (const effect of effects) if (effect.kind === 'slotReserved') this.#fill(effect.request);
     if (workMs > 0) this.backlog.pause(workMs);
+  }
+
+  /** Returns whether the core hears of it. */
+  #notesDeparture(core: PaxosCore, request: RequestId): boolean {
+    this.#world.count('departure');
+    this.#world.departures.onGone(request, core.status(this.localMs));
+    return !this.#world.control.ignoresDepartures;
+  }
+
+  #fill(request: RequestId): void {
+    const value = this.#reserved.get(request.sequence);
+    if (value === undefined) throw new Violation('a reservation is offered one slot', `request ${request.sequence}`);
+    this.#reserved.delete(request.sequence);
+    this.#world.count('reservedSlot');
+    if (!this.#world.control.checksBeforeReserving) this.#world.checker.onChecked(request, this.machine.appliedUpTo);
+    this.give({ kind: 'fill', request, value });
   }
 
   protected carryOut(effect: Exclude<Effect, { kind: 'send' }>): void {
     const { checker, control } = this.#world;
     switch (effect.kind) {
       case 'persist':
+        if (effect.record.kind === 'accepted') this.#world.departures.onAccept(this.member, effect.record.entry);
         checker.onPersist(this.member, effect.record);
         if (effect.record.kind === 'promised' && this.held.count > 0) this.#world.count('ballotDuringSync');
         if (effect.record.kind === 'decided') this.#decidedApart = effect.record.upTo;
@@ -239,7 +270,8 @@ export class SeededNode extends SimulatedRuntime {
       case 'fetchSnapshot':
         return this.replica.fetch(effect.from, effect.slot);
       case 'slotReserved':
-        throw new Error('no simulated client reserves a slot');
+        // It is filled after the other effects of the step.
+        return;
       case 'lost':
         return this.clients.onLost(effect.request);
       case 'event':
@@ -271,6 +303,7 @@ export class SeededNode extends SimulatedRuntime {
     if (control.reportsAll && message.kind === 'promise' && message.page === MORE_ON_REQUEST)
       return this.#reportAll(to, message);
     checker.onSend(this.member, message);
+    this.#world.departures.onSend(this.member, to, message);
     if (message.kind === 'promise' && !message.last && message.faulty.length > 0)
       this.#world.count('faultyInEarlyPage');
     if (message.kind === 'prepare') checker.onProposer(message.ballot, this.member, this.life);

@@ -17,7 +17,7 @@ import { Faults } from './faults.ts';
 import { kindOfChange } from './membership-changes.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, SeededNode } from './node.ts';
 import { sizesMs } from './pace.ts';
-import { drawMix, drawStorm, type Mix } from './swarm.ts';
+import { drawHabits, drawMix, drawStorm, type Mix } from './swarm.ts';
 import { SeededWorld } from './world.ts';
 
 /** docs/internals/protocol.md explains this bound. */
@@ -30,6 +30,7 @@ const LEVEL_BOUND_MS = 60 * ELECTION_TIMEOUT_MS;
 const SEED_STREAM = 0;
 const FAULT_STREAM = 2;
 const CLIENT_STREAM = 3;
+const HABIT_STREAM = 4;
 
 export interface Outcome {
   readonly seed: number;
@@ -52,7 +53,7 @@ export interface SimulationOptions {
   readonly only?: readonly number[] | null;
   /** Receives descriptions of protocol events and faults. */
   readonly listener?: ((line: string) => void) | null;
-  /** Keeps the history of a seed that was pinned without election storms and without hints (see SeededWorld). */
+  /** Keeps the history of a seed that was pinned without election storms, hints and habits (see SeededWorld). */
   readonly isPlain?: boolean;
 }
 
@@ -88,6 +89,7 @@ class Simulation {
     this.#world = new SeededWorld(seed, this.#mix, control);
     this.#world.trace.listener = listener;
     this.#world.hasHints = !isPlain;
+    if (!isPlain) this.#world.habits = drawHabits(this.#world.stream(HABIT_STREAM));
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
     this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));

@@ -1,4 +1,4 @@
-/** Runs the simulations that play one kind of story: `npm run sim -- --recovery`, `--forgetting` and `--leases`. */
+/** Runs the simulations that play one kind of story: `npm run sim -- --recovery`, `--leases` and so on. */
 import type { Arguments } from './arguments.ts';
 
 const DEFAULT_SEEDS = 500;
@@ -11,18 +11,18 @@ export interface StoryOutcome {
 }
 
 export interface Stories<Control> {
-  readonly simulate: (seed: number, control?: Control) => StoryOutcome;
+  readonly simulate: (seed: number, control?: Control) => StoryOutcome | Promise<StoryOutcome>;
   readonly controls: Readonly<Record<string, Control>>;
 }
 
 /** Ends with the first violation. */
-export function outcomesOf(
-  simulate: (seed: number) => StoryOutcome,
+export async function outcomesOf(
+  simulate: (seed: number) => StoryOutcome | Promise<StoryOutcome>,
   { firstSeed, seeds }: Pick<Arguments, 'firstSeed' | 'seeds'>,
-): StoryOutcome[] {
+): Promise<StoryOutcome[]> {
   const outcomes: StoryOutcome[] = [];
   while (outcomes.length < (seeds ?? DEFAULT_SEEDS) && !outcomes.at(-1)?.violation)
-    outcomes.push(simulate(firstSeed + outcomes.length));
+    outcomes.push(await simulate(firstSeed + outcomes.length));
   return outcomes;
 }
 
@@ -34,25 +34,30 @@ export function seenIn(outcomes: readonly StoryOutcome[]): Record<string, number
   return seeds;
 }
 
-/** Returns the exit code. */
-export function runStories<Control>(
+/** The command returns the exit code. */
+export function storyCommand<Control>(stories: Stories<Control>) {
+  return (given: Arguments, write: (line: string) => void) => runStories(stories, given, write);
+}
+
+async function runStories<Control>(
   stories: Stories<Control>,
   given: Arguments,
   write: (line: string) => void,
-): number {
+): Promise<number> {
   if (given.controls) {
-    const controls = Object.entries(stories.controls).map(([name, control]) => {
-      const outcomes = outcomesOf((seed) => stories.simulate(seed, control), given);
+    const controls: { name: string; found: boolean; seeds: number; invariant: string | null }[] = [];
+    for (const [name, control] of Object.entries(stories.controls)) {
+      const outcomes = await outcomesOf((seed) => stories.simulate(seed, control), given);
       const invariant = outcomes.at(-1)?.violation?.invariant ?? null;
-      return { name, found: invariant !== null, seeds: outcomes.length, invariant };
-    });
+      controls.push({ name, found: invariant !== null, seeds: outcomes.length, invariant });
+    }
     if (given.json) write(JSON.stringify({ controls }));
     else
       for (const { name, found, seeds, invariant } of controls)
         write(`${found ? 'found' : 'NOT FOUND'} ${name}: ${seeds} seeds (${invariant})`);
     return controls.every(({ found }) => found) ? 0 : 1;
   }
-  const outcomes = outcomesOf(stories.simulate, given);
+  const outcomes = await outcomesOf(stories.simulate, given);
   const violations = outcomes.flatMap(({ seed, violation }) => (violation ? { seed, ...violation } : []));
   const summary = { seeds: outcomes.length, seed: given.firstSeed, seen: seenIn(outcomes), violations };
   if (given.json) write(JSON.stringify(summary));

@@ -49,6 +49,20 @@ export interface Mix {
   readonly isStorm: boolean;
 }
 
+/** What the clients of a seed do besides plain writes and reads. */
+export interface Habits {
+  /** Some writes at a leader are checked in a reserved slot. */
+  readonly reservesSlots: boolean;
+  /** Clients give up after this long in the safety phase. */
+  readonly patienceMs: number;
+}
+
+export const PLAIN_HABITS: Habits = { reservesSlots: false, patienceMs: 3000 };
+
+export function drawHabits(random: Random): Habits {
+  return { reservesSlots: random.chance(0.25), patienceMs: random.chance(0.2) ? random.pick([50, 300]) : 3000 };
+}
+
 /** Much is written and may stay undecided: then sizes matter. */
 const HEAVY = {
   proposeGapMs: 5,

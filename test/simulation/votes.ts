@@ -82,6 +82,11 @@ export class Votes {
     return this.#bySlot[slot]?.some((vote) => vote.ballot <= ballot && isChosen(vote)) === true;
   }
 
+  /** Whether someone has accepted this value in this slot, under any ballot. */
+  wasProposed({ slot, value }: Entry): boolean {
+    return this.#bySlot[slot]?.some((vote) => areEqual(vote.value, value)) === true;
+  }
+
   /** Someone accepts this entry; under one ballot all must accept the same. */
   proposed(entry: Entry): void {
     this.#vote(entry);

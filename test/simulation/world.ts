@@ -14,10 +14,12 @@ import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
 import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { Checker } from './checker.ts';
 import type { Control } from './controls.ts';
+import { Departures } from './departures.ts';
 import { LockBeliefs } from './locks.ts';
 import { Network } from './network.ts';
+import { decodeCommand } from './register-machine.ts';
 import type { Snapshot } from './snapshot-files.ts';
-import type { Mix } from './swarm.ts';
+import { type Mix, PLAIN_HABITS } from './swarm.ts';
 import { Trace } from './trace.ts';
 
 interface Receiver {
@@ -34,6 +36,7 @@ export class SeededWorld extends Scheduler {
   readonly control: Control;
   readonly firstConfiguration: Configuration;
   readonly checker: Checker;
+  readonly departures: Departures;
   readonly locks = new LockBeliefs();
   readonly network: Network;
   readonly trace = new Trace();
@@ -46,6 +49,7 @@ export class SeededWorld extends Scheduler {
   calmSinceMs = Number.POSITIVE_INFINITY;
   /** Runtimes give the core its optional hints: that more proposals follow, and who has the log after a snapshot. */
   hasHints = true;
+  habits = PLAIN_HABITS;
 
   constructor(seed: number, mix: Mix, control: Control) {
     super(seed);
@@ -54,6 +58,7 @@ export class SeededWorld extends Scheduler {
     const voters = Array.from({ length: mix.memberCount }, (_, at) => exampleMember(at + 1));
     this.firstConfiguration = firstConfiguration(voters);
     this.checker = new Checker(this.firstConfiguration);
+    this.departures = new Departures(this.checker.votes, (value) => decodeCommand(value)?.request ?? null);
     this.network = new Network(
       {
         random: this.stream(NETWORK_STREAM),

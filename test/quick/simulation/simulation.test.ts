@@ -46,6 +46,8 @@ describe('the simulator', () => {
     expect(seen['changes']).toBeGreaterThan(25);
     expect(seen['losingAndChanging']).toBeGreaterThan(0);
     expect(seen['offeredSnapshot']).toBeGreaterThan(0);
+    expect(seen['reservedSlot']).toBeGreaterThan(GROUP);
+    expect(seen['departure']).toBeGreaterThan(GROUP);
   });
 
   it.for([

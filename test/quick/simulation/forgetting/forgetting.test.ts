@@ -13,16 +13,16 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
 const RARE_SEEDS = [101, 169, 5243];
 
 describe('simulated disks that forget', () => {
-  it('let no replica serve that differs, are named, and raise no false alarm', () => {
-    const outcomes = outcomesOf(simulateForgetting, { firstSeed: 1, seeds: SEEDS });
+  it('let no replica serve that differs, are named, and raise no false alarm', async () => {
+    const outcomes = await outcomesOf(simulateForgetting, { firstSeed: 1, seeds: SEEDS });
     outcomes.push(...[...RARE_SEEDS, ...Object.values(FIRST_SEEDS)].map((seed) => simulateForgetting(seed as number)));
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
     expect(Object.entries(seenIn(outcomes)).filter(([, seeds]) => seeds === 0)).toEqual([]);
     expect(simulateForgetting(1)).toEqual(outcomes[0]);
   });
 
-  it.each(Object.entries(FORGETTING_CONTROLS))('catch a node that %s', (name, control) => {
+  it.each(Object.entries(FORGETTING_CONTROLS))('catch a node that %s', async (name, control) => {
     const seeds = { firstSeed: FIRST_SEEDS[name] ?? 1, seeds: SEEDS };
-    expect(outcomesOf((seed) => simulateForgetting(seed, control), seeds).at(-1)?.violation).not.toBeNull();
+    expect((await outcomesOf((seed) => simulateForgetting(seed, control), seeds)).at(-1)?.violation).not.toBeNull();
   });
 });

@@ -6,15 +6,15 @@ import { simulateRecovery } from '../../../simulation/recovery/simulate-recovery
 const SEEDS = 20;
 
 describe('a simulated recovery', () => {
-  it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, () => {
-    const outcomes = outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
+  it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, async () => {
+    const outcomes = await outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
     expect(Object.entries(seenIn(outcomes)).filter(([, seeds]) => seeds === 0)).toEqual([]);
     expect(simulateRecovery(1)).toEqual(outcomes[0]);
   });
 
-  it.each(Object.entries(RECOVERY_CONTROLS))('is caught if it %s', (name, control) => {
-    const outcomes = outcomesOf((seed) => simulateRecovery(seed, control), { firstSeed: 1, seeds: SEEDS });
+  it.each(Object.entries(RECOVERY_CONTROLS))('is caught if it %s', async (name, control) => {
+    const outcomes = await outcomesOf((seed) => simulateRecovery(seed, control), { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.at(-1)?.violation).not.toBeNull();
   });
 });

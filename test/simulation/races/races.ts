@@ -1,0 +1,167 @@
+/** Scripted races that random faults rarely produce. Each is safe only because of one rule of rules.ts. */
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import type { SeededNode } from '../node.ts';
+import type { Hold, Stage } from './stage.ts';
+
+export interface Race {
+  /** The negative control. */
+  readonly broken: Partial<PaxosRules>;
+  /** Other rules that also prevent the harm. They are weakened with and without the control. */
+  readonly weakened?: Partial<PaxosRules>;
+  /** The invariant that the control breaks. */
+  readonly invariant: string;
+  readonly play: (stage: Stage) => void;
+}
+
+const QUICK_RESTART_MS = 10;
+
+export const RACES: Readonly<Record<string, Race>> = {
+  'obeys a stop entry that has lost to another': {
+    broken: { isSuccessor: (configId, inForce) => configId >= inForce },
+    invariant: 'a node knows its configuration',
+    play: rivalStopEntries,
+  },
+  'counts an acceptance from before its restart': {
+    broken: { isAnswer: () => true },
+    invariant: 'decided is chosen',
+    play: lateAcceptance,
+  },
+  'installs a snapshot that it has overtaken': {
+    broken: { mayInstall: () => true },
+    invariant: 'delivered is decided',
+    play: overtakenSnapshot,
+  },
+  'answers reads after it took over a stop entry': {
+    broken: { mayAnswerReads: () => true },
+    // Otherwise the read waits for the stop entry, whose decision ends the leadership.
+    weakened: { readSlot: (decidedUpTo) => decidedUpTo },
+    invariant: 'a read waits for all that was decided',
+    play: readUnderStopEntry,
+  },
+  'confirms a read by a heartbeat from before its restart': {
+    broken: { replyConfirms: () => true },
+    invariant: 'a read waits for all that was decided',
+    play: lateHeartbeat,
+  },
+};
+
+/** Two leaders each propose an end of configuration 1. The loser's entry is in the slot after the winner's. */
+function rivalStopEntries(stage: Stage): void {
+  const [first, second, third] = stage.nodes;
+  const isolation = stage.isolate(first);
+  const { decidedUpTo } = first;
+  stage.elect(second);
+  stage.write(second);
+  for (let slot = decidedUpTo; slot <= second.decidedUpTo; slot++) first.write(1, 0);
+  first.reconfigure({ kind: 'remove', memberSlot: third.member });
+  stage.pass(20);
+  const staleSlot = second.decidedUpTo + 2;
+  stage.hold(({ from, message }) => from === third.member && message.kind === 'promise');
+  addLearner(second);
+  stage.until('configuration 2 is in force', () => second.status()?.configuration.configId === 2);
+  isolation.end();
+  stage.until("the loser's slot is decided", () => second.decidedUpTo >= staleSlot);
+}
+
+/** A leader forgets a proposal in a crash, and proposes another value in that slot. Then the first is acknowledged. */
+function lateAcceptance(stage: Stage): void {
+  const [leader, second, third] = stage.nodes;
+  const late = stage.hold(({ from, message }) => from === second.member && message.kind === 'accepted');
+  stage.hold(({ to, message }) => to === third.member && message.kind === 'accept');
+  leader.strain.fillDisk(20);
+  leader.write(1, 0);
+  stage.pass(10);
+  late.end();
+  stage.isolate(second);
+  restart(stage, leader);
+  stage.elect(leader);
+  leader.write(1, 0);
+  stage.pass(30);
+  stage.deliver(late.parcels);
+}
+
+/** While a node fetches a snapshot, a late page of entries takes it beyond that snapshot. */
+function overtakenSnapshot(stage: Stage): void {
+  const [leader, , laggard] = stage.nodes;
+  const isolation = stage.isolate(laggard);
+  stage.write(leader);
+  const pages = stage.hold(({ to, message }) => to === laggard.member && message.kind === 'catchUpEntries');
+  isolation.end();
+  stage.until('a page is sent', () => pages.parcels.length > 0);
+  while (leader.decidedUpTo < 45) stage.write(leader);
+  const offersSnapshot = ({ message }: Hold['parcels'][number]) =>
+    message.kind === 'catchUpEntries' && message.snapshotSlot > 0;
+  stage.until('a snapshot is offered', () => pages.parcels.some(offersSnapshot));
+  stage.deliver(pages.parcels.filter(offersSnapshot));
+  stage.deliver(pages.parcels);
+  stage.until('the snapshot has arrived', () => stage.world.faults['fetchedSnapshot'] === 1);
+}
+
+/** A leader decides a stop entry and tells nobody. Its successor is asked for a read before it has decided that entry. */
+function readUnderStopEntry(stage: Stage): void {
+  const [first, second, third] = stage.nodes;
+  const { decidedUpTo } = first;
+  stage.hold(({ from }) => from === first.member && first.decidedUpTo > decidedUpTo);
+  const acceptances = stage.hold(({ message }) => message.kind === 'accepted');
+  first.write(1, 0);
+  addLearner(first);
+  stage.pass(30);
+  stage.deliver(acceptances.parcels);
+  stage.until('the write is acknowledged', () => first.clients.waitingCount === 0);
+  stage.isolate(first);
+  stage.elect(second);
+  third.read(1);
+  stage.pass(200);
+}
+
+/** A heartbeat from before a restart is answered under the new ballot. The reply arrives when its round comes again. */
+function lateHeartbeat(stage: Stage): void {
+  const [first, second] = stage.nodes;
+  const roundOf = (hold: Hold) =>
+    Math.max(0, ...hold.parcels.map(({ message }) => ('sequence' in message ? message.sequence : 0)));
+  const holdHeartbeats = () =>
+    stage.hold(
+      ({ from, to, message }) => from === first.member && to === second.member && message.kind === 'heartbeat',
+    );
+  stage.pass(3000);
+  const old = holdHeartbeats();
+  stage.until('a heartbeat is sent', () => old.parcels.length > 0);
+  old.end();
+  const round = roundOf(old);
+  restart(stage, first);
+  stage.elect(first);
+  stage.write(first);
+  const reply = stage.hold(({ message }) => message.kind === 'heartbeatReply' && message.sequence === round);
+  stage.deliver(old.parcels);
+  stage.until('it is answered', () => reply.parcels.length > 0);
+  reply.end();
+  const current = holdHeartbeats();
+  stage.until('its round is near', () => roundOf(current) >= round - 3);
+  stage.isolate(first);
+  stage.elect(second);
+  stage.write(second);
+  first.read(1);
+  stage.until('its round has come', () => roundOf(current) >= round);
+  stage.deliver(reply.parcels);
+}
+
+function addLearner(leader: SeededNode): void {
+  const { memberSlot: _, ...member } = exampleMember(4);
+  leader.reconfigure({ kind: 'addLearner', member });
+}
+
+/** What its disk has not synced is lost. */
+function restart(stage: Stage, node: SeededNode): void {
+  node.disk.crash(new NoLuck(0));
+  node.crashAfter(0, QUICK_RESTART_MS);
+  node.crash();
+  stage.until(`node ${node.member} is back`, () => node.isUp);
+}
+
+class NoLuck extends Random {
+  override next(): number {
+    return 0;
+  }
+}
