@@ -64,7 +64,7 @@ export class Stage {
   }
 
   deliver(parcels: readonly Parcel[]): void {
-    for (const { from, to, message } of [...parcels]) this.nodes[to - 1]?.receive(from, message);
+    for (const { from, to, message } of parcels) this.nodes[to - 1]?.receive(from, message);
   }
 
   elect(node: SeededNode): void {
