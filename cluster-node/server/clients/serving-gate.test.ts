@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { OperationResult } from '../../kv/execute.ts';
 import type { Standing } from '../state/log-comparison.ts';
 import { PendingCalls } from './pending.ts';
@@ -54,4 +54,38 @@ it.for([
 
 it('lets a node that finds nobody take calls, but not answer for the cluster', async () => {
   expect(await started()('unconfirmed', 1500)).toEqual(['goes on', 'waits', 'waits']);
+});
+
+it('tells the comparison of a new leader before it allows an answer', () => {
+  const comparison = { standing: 'agreed' as Standing, follow: vi.fn(() => (comparison.standing = 'unconfirmed')) };
+  const gate = new ServingGate({ comparison, leaderBallot: () => 2050, onOpen: vi.fn(), onShut: vi.fn() });
+  expect(gate.mayAnswer()).toBe(false);
+  expect(comparison.follow).toHaveBeenCalledWith(2050);
+});
+
+it('judges a new call by the present standing, also long after the start', async () => {
+  const comparison = { standing: 'agreed' as Standing, follow: vi.fn() };
+  const gate = new ServingGate({ comparison, leaderBallot: () => 1025, onOpen: vi.fn(), onShut: vi.fn() });
+  gate.tick(0);
+  const admissionIf = (standing: Standing) => ((comparison.standing = standing), gate.admission());
+  expect([admissionIf('agreed'), admissionIf('unconfirmed')]).toEqual([null, null]);
+  await expect(admissionIf('odd')).rejects.toMatchObject({ reason: 'stopping', mayHaveHappened: false });
+  for (let round = 0; round < 2; round++) {
+    const admitted = vi.fn();
+    void admissionIf('inDoubt')?.then(admitted);
+    gate.tick(5000);
+    await new Promise(setImmediate);
+    expect(admitted).not.toHaveBeenCalled();
+    comparison.standing = 'agreed';
+    gate.look();
+    await new Promise(setImmediate);
+    expect(admitted).toHaveBeenCalled();
+  }
+});
+
+it('counts the wait at the start from its first tick', () => {
+  const comparison = { standing: 'unconfirmed' as Standing, follow: vi.fn() };
+  const gate = new ServingGate({ comparison, leaderBallot: () => 0, onOpen: vi.fn(), onShut: vi.fn() });
+  for (const nowMs of [9000, 10_499]) gate.tick(nowMs);
+  expect(gate.admission()).not.toBeNull();
 });

@@ -19,7 +19,7 @@ import type { PeerTls } from '../peer/identity.ts';
 import type { LinkFilter } from '../peer/link-filter.ts';
 import { isAtLeast, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { OwnLog } from '../peer/told-length.ts';
-import { Transport } from '../peer/transport.ts';
+import { Transport, type TransportOptions } from '../peer/transport.ts';
 import type { Recorder } from '../../monitoring/recorder/recorder.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { EventLog } from '../events/event-log.ts';
@@ -80,7 +80,7 @@ export class PeerLinks {
   #places: readonly MemberEndpoint[] = [];
   #reachedAtMs = 0;
 
-  constructor(parts: PeerLinksParts) {
+  constructor(parts: PeerLinksParts, createTransport = (options: TransportOptions) => new Transport(options)) {
     const { membership, logDisk, eventLog, alarms, submit, check } = parts;
     this.#parts = parts;
     this.#former = new FormerQuorum(parts.loaded.config.generation);
@@ -88,7 +88,7 @@ export class PeerLinks {
     const isBacklogged = () => logDisk.isBacklogged || parts.isLoopBacklogged();
     const door = new Door({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
     const checks = diskChecks(parts);
-    this.transport = new Transport({
+    this.transport = createTransport({
       ...parts,
       ...checks,
       meter: parts.meters.tally.links,

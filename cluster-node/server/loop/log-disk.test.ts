@@ -1,0 +1,26 @@
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { Alarms } from '../events/alarms.ts';
+import { LogDisk } from './log-disk.ts';
+
+function started(unsyncedBytes = 0) {
+  const alarms = new Alarms({ record: () => undefined });
+  const logger = pino({ level: 'silent' });
+  return { alarms, disk: new LogDisk({ dataDir: '/data', storage: { unsyncedBytes }, alarms, logger }) };
+}
+
+test.for([
+  { code: 'ENOSPC', kind: 'diskFull', isFull: true },
+  { code: 'EMFILE', kind: 'outOfDescriptors', isFull: false },
+])('a log that is stalled by $code raises $kind until it goes on', ({ code, kind, isFull }) => {
+  const { alarms, disk } = started();
+  expect(disk.isFull).toBe(false);
+  disk.onStalled(true, Object.assign(new Error(code), { code }));
+  expect([disk.isFull, alarms.list()]).toMatchObject([isFull, [{ kind }]]);
+  disk.onStalled(false, null);
+  expect([disk.isFull, alarms.list()]).toEqual([false, []]);
+});
+
+test('more than 64 MiB of unsynced records are a backlog', () => {
+  expect([2 ** 26, 2 ** 26 + 1].map((bytes) => started(bytes).disk.isBacklogged)).toEqual([false, true]);
+});

@@ -1,0 +1,210 @@
+import type { Socket } from 'node:net';
+import { expect, test, vi } from 'vitest';
+import type { MemberCall } from '../../shared/contract/calls/member-call.ts';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
+import { exampleMember } from '../../programs/simulator/example-member.ts';
+import { Alarms } from '../events/alarms.ts';
+import { Membership } from '../members/membership.ts';
+import type { DigestFrame, Hello } from '../peer/codec.ts';
+import type { Transport, TransportOptions } from '../peer/transport.ts';
+import { PeerLinks, type PeerLinksParts } from './peer-links.ts';
+
+const STRANGER = 9;
+const accept: PeerMessage = { kind: 'accept', ballot: 1026, entries: [], decidedUpTo: 0 };
+const digest = { kind: 'stateDigest' } as DigestFrame;
+const frameOf = (call: object) => ({ kind: 'memberCall', json: JSON.stringify(call) }) as const;
+const revoked = frameOf({ revoked: [] });
+
+/** Member 1 of three, on a transport that the test plays through `peers`. */
+function started() {
+  const eventLog = { record: vi.fn(), complain: vi.fn() };
+  const logs = {
+    isApart: false,
+    admits: vi.fn(() => true),
+    agreesAt: (_: number, slot: number) => slot <= 7,
+    onArriving: vi.fn(),
+  };
+  const machine = { admin: { isUsed: false }, stamps: { isUsed: false } };
+  const parts = {
+    self: exampleMember(1),
+    promised: 0,
+    loaded: { config: { generation: { number: 2, formerQuorum: 1 } } },
+    membership: new Membership(firstConfiguration([1, 2, 3].map(exampleMember)), { named: [], contacts: [] }),
+    disks: { meet: vi.fn((): string | null => null), follow: vi.fn((): string | null => null), keep: vi.fn(() => [3]) },
+    revocations: { hear: vi.fn(), frame: () => revoked, due: vi.fn((): unknown => null) },
+    check: { logs, onDigest: vi.fn(), onReport: vi.fn(), onConnected: vi.fn() },
+    logDisk: { isBacklogged: false },
+    isLoopBacklogged: vi.fn(() => false),
+    eventLog,
+    alarms: new Alarms(eventLog),
+    meters: { tally: {} },
+    machine: () => machine,
+    hasServed: vi.fn(() => false),
+    submit: vi.fn(),
+    onMemberCall: vi.fn(),
+    onGossip: vi.fn(),
+    serveSnapshot: vi.fn(),
+  };
+  const transport = { send: vi.fn(), reach: vi.fn(), isConnected: (member: number) => member === 2 };
+  let peers!: TransportOptions;
+  const links = new PeerLinks(parts as unknown as PeerLinksParts, (options) => {
+    peers = options;
+    return transport as unknown as Transport;
+  });
+  /** Returns why the member is refused. */
+  const meet = (memberSlot: number, release = OWN_RELEASE) => peers.flawOf({ memberSlot } as Hello, release);
+  return { ...parts, logs, machine, transport, links, peers, meet };
+}
+
+test('a message reaches the core only from a peer whose log is admitted, and only with a plausible ballot', () => {
+  const { peers, logs, submit } = started();
+  logs.admits.mockReturnValueOnce(false);
+  peers.onMessage(3, accept);
+  peers.onMessage(2, { ...accept, ballot: 2 ** 50 });
+  peers.onMessage(2, accept);
+  expect(submit.mock.calls).toEqual([[{ kind: 'message', from: 2, message: accept }]]);
+});
+
+test('entries are dropped while the disk or the machine is far behind', () => {
+  const { peers, logDisk, isLoopBacklogged, submit } = started();
+  isLoopBacklogged.mockReturnValueOnce(true);
+  peers.onMessage(2, accept);
+  logDisk.isBacklogged = true;
+  peers.onMessage(2, accept);
+  expect(submit).not.toHaveBeenCalled();
+});
+
+test('a member that has lost its disk, or the end of its log, is refused', () => {
+  const { peers, disks, meet } = started();
+  expect([meet(2), peers.flawOfLog(2, 5)]).toEqual([null, null]);
+  disks.meet.mockReturnValue('another disk');
+  disks.follow.mockReturnValue('a shorter log');
+  expect([meet(2), peers.flawOfLog(2, 4)]).toEqual(['another disk', 'a shorter log']);
+});
+
+test.for<['admin' | 'stamps', PeerRelease, PeerRelease]>([
+  ['admin', 'first', 'administration'],
+  ['stamps', 'logReports', 'stamps'],
+])('once the log has %s entries, a release that cannot execute them is refused', ([feature, older, newer]) => {
+  const { machine, meet, alarms } = started();
+  expect(meet(2, older)).toBeNull();
+  machine[feature].isUsed = true;
+  expect(meet(2, older)).toContain('upgrade it');
+  expect(meet(STRANGER, older)).toContain('upgrade it');
+  expect(alarms.list()).toMatchObject([{ kind: 'peerRelease', memberSlot: 2 }]);
+  expect(meet(2, newer)).toBeNull();
+  expect(alarms.list()).toEqual([]);
+});
+
+test('the release of a member is unknown until it has connected', () => {
+  const { links, meet } = started();
+  expect(links.hasOlderMember).toBe(false);
+  meet(2, 'largeRequests');
+  expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_RELEASE, 'largeRequests', null]);
+  expect([1, 2, 3].map((member) => links.isConnected(member))).toEqual([true, true, false]);
+  expect(links.hasOlderMember).toBe(true);
+});
+
+test('every new connection begins a comparison of the logs', () => {
+  const { peers, check, submit, meet } = started();
+  meet(2);
+  peers.onLink(2, true);
+  peers.onLink(2, false);
+  peers.onInbound(3);
+  expect(check.onConnected.mock.calls).toEqual([
+    [2, { isEarlier: false }],
+    [3, { isEarlier: true }],
+  ]);
+  expect(submit.mock.calls).toEqual([true, false].map((up) => [{ kind: 'link', member: 2, up }]));
+});
+
+test('a stranger may report its log, but its digests and other calls do not count', () => {
+  const { peers, links, transport, check, logs, onMemberCall } = started();
+  const log = { slot: 1, checksum: 2, echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
+  for (const from of [2, STRANGER]) {
+    peers.onDigest(from, digest);
+    peers.onMemberCall(from, frameOf({ log }));
+    peers.onMemberCall(from, frameOf({ unixMs: 5 }));
+  }
+  expect(check.onReport.mock.calls).toEqual([2, STRANGER].map((from) => [from, log]));
+  expect(check.onDigest.mock.calls).toEqual([[2, digest]]);
+  expect(onMemberCall.mock.calls).toEqual([[2, { unixMs: 5 }]]);
+  peers.onArriving?.(2);
+  expect(logs.onArriving).toHaveBeenCalledWith(2);
+  links.sendDigest(2, digest);
+  expect(transport.send.mock.calls).toEqual([[2, digest]]);
+});
+
+test('the ages of leases count only for slots at which the logs agree', () => {
+  const { peers, onMemberCall } = started();
+  peers.onMemberCall(2, frameOf({ leaseAges: [7, 8].map((slot) => [slot, 900]) }));
+  expect(onMemberCall.mock.calls).toEqual([[2, { leaseAges: [[7, 900]] }]]);
+});
+
+test('each other call goes to its owner', () => {
+  const { peers, onGossip, submit, revocations, onMemberCall } = started();
+  for (const frame of [frameOf({ alerts: 'text' }), frameOf({ hasLocalReaders: false }), revoked])
+    peers.onMemberCall(2, frame);
+  expect(onGossip.mock.calls).toEqual([[2, 'text']]);
+  expect(submit.mock.calls).toEqual([[{ kind: 'localReaders', member: 2, hasLocalReaders: false }]]);
+  expect(revocations.hear.mock.calls).toEqual([[revoked]]);
+  expect(onMemberCall).not.toHaveBeenCalled();
+});
+
+test('calls and revoked certificates go only to releases that can read them', () => {
+  const { links, peers, meet, transport, revocations } = started();
+  const call: MemberCall = { unixMs: 5 };
+  meet(2);
+  meet(3, 'first');
+  for (const to of [2, 3, STRANGER]) {
+    links.sendCall(to, call);
+    peers.onLink(to, true);
+    peers.onLink(to, false);
+  }
+  links.tick(0);
+  expect(transport.send.mock.calls).toEqual([frameOf(call), revoked].map((frame) => [2, frame]));
+  transport.send.mockClear();
+  revocations.due.mockReturnValue(revoked);
+  links.tick(0);
+  expect(transport.send).toHaveBeenCalledWith(2, revoked);
+});
+
+test('a node whose log differs gives nobody its snapshot', () => {
+  const { peers, logs, serveSnapshot } = started();
+  const destroy = vi.fn();
+  const socket = { destroy } as unknown as Socket;
+  peers.onSnapshotConnection(2, socket);
+  logs.isApart = true;
+  peers.onSnapshotConnection(3, socket);
+  expect(serveSnapshot.mock.calls).toEqual([[exampleMember(2).name, socket]]);
+  expect(destroy).toHaveBeenCalledOnce();
+});
+
+test('a recovery is overtaken when the former majority returns before the first write', () => {
+  const { links, peers, hasServed } = started();
+  expect(links.isOvertaken).toBe(false);
+  peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as Hello);
+  expect(links.isOvertaken).toBe(true);
+  hasServed.mockReturnValue(true);
+  expect(links.isOvertaken).toBe(false);
+});
+
+test('a new configuration comes into force, with its connections and without the alarms of former members', () => {
+  const { links, membership, transport, alarms, disks } = started();
+  alarms.raise({ kind: 'peerDisk', memberSlot: 3, text: 'another disk' });
+  links.onConfiguration({ ...firstConfiguration([1, 2, 4].map(exampleMember)), configId: 2 }, 30);
+  expect([membership.slots, membership.fromSlot, alarms.list()]).toEqual([[1, 2, 4], 30, []]);
+  expect(disks.keep).toHaveBeenCalledWith([1, 2, 4]);
+  expect(transport.reach).toHaveBeenCalledWith(expect.arrayContaining([expect.objectContaining({ memberSlot: 4 })]));
+});
+
+test("a client's address for a member is tried only while that member is absent", () => {
+  const { links, membership, transport } = started();
+  const places = [2, 3].map((slot) => ({ ...exampleMember(slot), address: 'moved' }));
+  links.expectAt(places);
+  links.expectAt(places);
+  expect(membership.members.map(({ address }) => address === 'moved')).toEqual([false, false, true]);
+  expect(transport.reach).toHaveBeenCalledOnce();
+});
