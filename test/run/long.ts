@@ -15,6 +15,7 @@ const SIMULATIONS = [
   { words: ['--recovery'], seeds: 2000 },
   { words: ['--forgetting'], seeds: 2000 },
   { words: ['--leases'], seeds: 2000 },
+  { words: ['--server'], seeds: 2000 },
   { words: ['--races'], seeds: 200 },
   { words: ['fleet'], seeds: 3000 },
 ];

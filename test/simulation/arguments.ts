@@ -6,6 +6,7 @@ const STORIES = {
   recovery: 'recoveries from a lost majority',
   forgetting: 'disks that forget confirmed writes',
   leases: 'leases under changing leaders',
+  server: "the node's server code: shared reads, undos, renewals, clients that leave",
   races: 'scripted races that random faults rarely produce',
 };
 export type StoryName = keyof typeof STORIES;

@@ -39,11 +39,19 @@ export class Departures {
     this.#gone.set(numberOf(request), { ballot: promised, upTo: role === 'leader' ? decidedUpTo + undecidedSlots : 0 });
   }
 
+  /** The origin's runtime gives this value to its core. */
+  onSubmit(value: Uint8Array): void {
+    const request = this.#requestIn(value);
+    if (request !== null && this.#gone.has(numberOf(request)))
+      throw new Violation(INVARIANT, `member ${request.origin} gave request ${request.sequence} to its core`);
+  }
+
   onSend(member: MemberSlot, to: MemberSlot, message: PeerMessage): void {
     if (message.kind !== 'forward') return;
-    const { request, hops } = message;
+    const request = this.#requestIn(message.value);
+    if (request === null) return;
     if (to === request.origin) this.#returned.add(numberOf(request));
-    if (hops === 0 && this.#gone.has(numberOf(request)))
+    if (message.hops === 0 && this.#gone.has(numberOf(request)))
       throw new Violation(INVARIANT, `member ${member} forwarded request ${request.sequence}`);
   }
 

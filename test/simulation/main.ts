@@ -16,6 +16,8 @@ import { simulateRaces } from './races/simulate-races.ts';
 import { RECOVERY_CONTROLS } from './recovery/controls.ts';
 import { simulateRecovery } from './recovery/simulate-recovery.ts';
 import { type SeedResults, SeedRunner } from './seeds.ts';
+import { SERVER_CONTROLS } from './server/controls.ts';
+import { simulateServer } from './server/simulate-server.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
 import { storyCommand } from './stories.ts';
 
@@ -28,6 +30,7 @@ const STORIES: Record<StoryName, ReturnType<typeof storyCommand>> = {
   recovery: storyCommand({ simulate: simulateRecovery, controls: RECOVERY_CONTROLS }),
   forgetting: storyCommand({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }),
   leases: storyCommand({ simulate: simulateLeases, controls: LEASE_CONTROLS }),
+  server: storyCommand({ simulate: simulateServer, controls: SERVER_CONTROLS }),
   races: storyCommand({ simulate: simulateRaces, controls: RACES }),
 };
 

@@ -11,6 +11,6 @@ export const server: Target = {
     'cluster-node/server/api/{write-unchanged,revoke-granted,lease-renewals}.test.ts',
     'test/**/scenarios/{refusal-after-write,revoke-many-leases}.test.ts',
   ],
-  lastTests: ['test/**/simulation/leases/leases.test.ts'],
+  lastTests: ['test/**/simulation/{leases/leases,server/server}.test.ts'],
   writesFiles: true,
 };

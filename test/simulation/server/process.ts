@@ -1,0 +1,94 @@
+/**
+ * One run of a node, from the methods of the client API down to the core. All of it is the product's code, connected as
+ * in main/node.ts. Sockets, files, snapshots and the comparison of replicas are left out.
+ */
+import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { OWN_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
+import type { MemberCall } from '../../../cluster-node/shared/contract/calls/member-call.ts';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
+import { createLoop, type LoopParts } from '../../../cluster-node/main/node-loop.ts';
+import type { PaxosCore } from '../../../cluster-node/paxos/core.ts';
+import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import type { UnaryMethod } from '../../../cluster-node/server/api/grpc-server.ts';
+import { kvMethods } from '../../../cluster-node/server/api/kv-service.ts';
+import { LeaseRenewals } from '../../../cluster-node/server/api/lease-renewals.ts';
+import { writeUnchangedMethod } from '../../../cluster-node/server/api/write-unchanged.ts';
+import { ClientPort, type ClientPortParts } from '../../../cluster-node/server/clients/client-port.ts';
+import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
+import type { CoreLoop, CoreParts } from '../../../cluster-node/server/loop/core-loop.ts';
+import { Ticker } from '../../../cluster-node/server/loop/ticker.ts';
+import { NodeMeters } from '../../../cluster-node/server/telemetry/sample.ts';
+import { VirtualProcess } from '../fleet/virtual/virtual-time.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../node.ts';
+import type { ServerWorld } from './world.ts';
+
+const LIMITS = { maxTxnOps: 128, maxRequestBytes: 65_536 };
+const nothing = () => undefined;
+
+interface ProcessParts extends Pick<CoreParts, 'log' | 'peers'> {
+  readonly member: MemberSlot;
+  readonly boot: number;
+  readonly core: PaxosCore;
+  readonly onMemberCall: (to: MemberSlot, call: MemberCall) => void;
+}
+
+export class ServerProcess extends VirtualProcess {
+  readonly machine = new KeyValueMachine();
+  readonly loop: CoreLoop;
+  readonly port: ClientPort;
+  readonly renewals: LeaseRenewals;
+  /** By their gRPC paths. */
+  readonly methods: ReadonlyMap<string, UnaryMethod>;
+
+  constructor({ configuration, checker }: ServerWorld, { member, boot, core, log, peers, onMemberCall }: ProcessParts) {
+    super();
+    const { machine } = this;
+    const nowMs = () => performance.now();
+    const self = exampleMember(member);
+    const { members } = configuration;
+    const membership = { configuration, members, slots: members.map(({ memberSlot }) => memberSlot) };
+    const apply: CoreParts['apply'] = (slot, value) =>
+      checker.around(machine, { slot, value }, () => machine.apply(slot, value));
+    const pending = new PendingCalls({
+      nowMs,
+      abandon: (sequence) => this.loop.submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
+      startRead: (sequence) => this.loop.submit({ kind: 'read', request: this.port.requestId(sequence) }),
+      onWriteFailed: nothing,
+      mayAnswer: () => true,
+    });
+    const ticker = new Ticker({ heartbeatMs: HEARTBEAT_MS, nowMs, onTick: (atMs) => this.#onTick(atMs) });
+    const alarms = { raise: nothing, clear: nothing };
+    const shared = { boot, membership, pending, alarms, state: { machine, apply } };
+    this.loop = createLoop(core, {
+      ...shared,
+      loaded: { self },
+      storage: log,
+      peers,
+      ticker,
+      snapshots: { shared: null },
+      eventLog: { onCoreEvent: nothing },
+      onApplied: (slot: number) => this.port.onApplied(slot),
+      onTicked: nothing,
+    } as unknown as LoopParts);
+    this.port = new ClientPort({
+      ...shared,
+      self,
+      config: { clusterId: 'c-aaaaaaaa', electionTimeoutMs: ELECTION_TIMEOUT_MS },
+      meters: new NodeMeters(),
+      gate: { isShut: false },
+      loop: this.loop,
+      logDisk: {},
+      memory: {},
+      links: { releaseOf: () => OWN_RELEASE, isConnected: () => true, expectAt: nothing, sendCall: onMemberCall },
+    } as unknown as ClientPortParts);
+    this.renewals = new LeaseRenewals(this.port);
+    this.methods = new Map([...kvMethods(this.port, LIMITS), writeUnchangedMethod(this.port, LIMITS)]);
+    this.run(() => ticker.start());
+  }
+
+  #onTick(nowMs: number): boolean {
+    this.loop.submit({ kind: 'tick' });
+    this.port.tick(nowMs);
+    return false;
+  }
+}
