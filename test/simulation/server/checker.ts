@@ -62,7 +62,10 @@ export class ClientChecker {
 
   onRead(revision: number, visibleAtCall: number): void {
     if (revision < visibleAtCall)
-      throw new Violation('linearizable reads', `a read saw revision ${revision}, although ${visibleAtCall} was visible`);
+      throw new Violation(
+        'linearizable reads',
+        `a read saw revision ${revision}, although ${visibleAtCall} was visible`,
+      );
     this.visibleRevision = Math.max(this.visibleRevision, revision);
   }
 

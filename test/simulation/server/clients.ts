@@ -32,6 +32,11 @@ interface Target {
   readonly process: ServerProcess;
 }
 
+interface Message {
+  readonly path: string;
+  readonly request: Uint8Array;
+}
+
 export class ServerClients {
   readonly #world: ServerWorld;
   readonly #hosts: readonly ServerHost[];
@@ -59,12 +64,14 @@ export class ServerClients {
     const world = this.#world;
     world.repeat(meanGapMs, () => {
       const { member, process } = world.random.pick(this.#hosts);
-      process?.run(() => call({ member, process })).catch((error: unknown) => {
-        if (error instanceof GrpcError || error instanceof NodeUnavailableError) return;
-        world.after(0, () => {
-          throw error;
+      process
+        ?.run(() => call({ member, process }))
+        .catch((error: unknown) => {
+          if (error instanceof GrpcError || error instanceof NodeUnavailableError) return;
+          world.after(0, () => {
+            throw error;
+          });
         });
-      });
     });
   }
 
@@ -171,9 +178,4 @@ export class ServerClients {
     const call = { caller: caller as unknown as Caller, counted, timeoutMs: TIMEOUT_MS, keepAnswer: () => true };
     return (await (methods.get(path) as UnaryMethod)(request, call)) as Uint8Array;
   }
-}
-
-interface Message {
-  readonly path: string;
-  readonly request: Uint8Array;
 }

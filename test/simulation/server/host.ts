@@ -2,6 +2,7 @@
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import type { Input } from '../../../cluster-node/paxos/interface.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 import { Strain } from '../../../cluster-node/programs/simulator/strain.ts';
@@ -59,11 +60,14 @@ export class ServerHost {
     const world = this.#world;
     const { network, departures, configuration } = world;
     const disk = this.#disk;
-    const recovered = disk.recover();
+    const machine = new KeyValueMachine();
+    const recovered = { configuration, machine, core: disk.recover() };
+    for (let slot = 1; slot <= recovered.core.decidedUpTo; slot++)
+      machine.apply(slot, (disk.entry(slot) as Entry).value);
     const boot = world.random.integer(1, 0x7fffffff);
-    const config = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
+    const config = { clusterId: 'c-aaaaaaaa', heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
     const loaded = { config, self: { memberSlot: member } } as LoadedConfig;
-    const core = createCore(loaded, { configuration, core: recovered }, boot);
+    const core = createCore(loaded, recovered, boot);
     const step = core.step.bind(core);
     core.step = (input, ...rest) => {
       if (input.kind === 'propose' || input.kind === 'fill') departures.onSubmit(input.value);
@@ -76,7 +80,9 @@ export class ServerHost {
     this.process = new ServerProcess(world, {
       member,
       boot,
+      config,
       core,
+      machine,
       log: {
         append: (records) => records.forEach(({ sequence, record }) => disk.write(sequence, record)),
         flush: () => this.#sync(),
@@ -94,8 +100,6 @@ export class ServerHost {
         if ('leaseAges' in call && network.reaches(member, to)) world.receivers.get(to)?.hearAges(call.leaseAges);
       },
     });
-    for (let slot = 1; slot <= recovered.decidedUpTo; slot++)
-      this.process.machine.apply(slot, (disk.entry(slot) as Entry).value);
   }
 
   #onAccept(entry: Entry): void {

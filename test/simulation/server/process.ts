@@ -3,9 +3,10 @@
  * in main/node.ts. Sockets, files, snapshots and the comparison of replicas are left out.
  */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import type { NodeConfig } from '../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { OWN_RELEASE } from '../../../cluster-node/shared/contract/cluster/peer-release.ts';
 import type { MemberCall } from '../../../cluster-node/shared/contract/calls/member-call.ts';
-import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
+import type { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { createLoop, type LoopParts } from '../../../cluster-node/main/node-loop.ts';
 import type { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
@@ -19,7 +20,6 @@ import type { CoreLoop, CoreParts } from '../../../cluster-node/server/loop/core
 import { Ticker } from '../../../cluster-node/server/loop/ticker.ts';
 import { NodeMeters } from '../../../cluster-node/server/telemetry/sample.ts';
 import { VirtualProcess } from '../fleet/virtual/virtual-time.ts';
-import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../node.ts';
 import type { ServerWorld } from './world.ts';
 
 const LIMITS = { maxTxnOps: 128, maxRequestBytes: 65_536 };
@@ -28,21 +28,24 @@ const nothing = () => undefined;
 interface ProcessParts extends Pick<CoreParts, 'log' | 'peers'> {
   readonly member: MemberSlot;
   readonly boot: number;
+  readonly config: Pick<NodeConfig, 'clusterId' | 'heartbeatMs' | 'electionTimeoutMs'>;
   readonly core: PaxosCore;
+  readonly machine: KeyValueMachine;
   readonly onMemberCall: (to: MemberSlot, call: MemberCall) => void;
 }
 
 export class ServerProcess extends VirtualProcess {
-  readonly machine = new KeyValueMachine();
+  readonly machine: KeyValueMachine;
   readonly loop: CoreLoop;
   readonly port: ClientPort;
   readonly renewals: LeaseRenewals;
   /** By their gRPC paths. */
   readonly methods: ReadonlyMap<string, UnaryMethod>;
 
-  constructor({ configuration, checker }: ServerWorld, { member, boot, core, log, peers, onMemberCall }: ProcessParts) {
+  constructor({ configuration, checker }: ServerWorld, parts: ProcessParts) {
     super();
-    const { machine } = this;
+    const { member, boot, config, core, machine, log, peers, onMemberCall } = parts;
+    this.machine = machine;
     const nowMs = () => performance.now();
     const self = exampleMember(member);
     const { members } = configuration;
@@ -56,7 +59,7 @@ export class ServerProcess extends VirtualProcess {
       onWriteFailed: nothing,
       mayAnswer: () => true,
     });
-    const ticker = new Ticker({ heartbeatMs: HEARTBEAT_MS, nowMs, onTick: (atMs) => this.#onTick(atMs) });
+    const ticker = new Ticker({ ...config, nowMs, onTick: (atMs) => this.#onTick(atMs) });
     const alarms = { raise: nothing, clear: nothing };
     const shared = { boot, membership, pending, alarms, state: { machine, apply } };
     this.loop = createLoop(core, {
@@ -73,7 +76,7 @@ export class ServerProcess extends VirtualProcess {
     this.port = new ClientPort({
       ...shared,
       self,
-      config: { clusterId: 'c-aaaaaaaa', electionTimeoutMs: ELECTION_TIMEOUT_MS },
+      config,
       meters: new NodeMeters(),
       gate: { isShut: false },
       loop: this.loop,

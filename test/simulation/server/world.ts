@@ -1,6 +1,8 @@
 /** What the nodes of a server simulation share: time, the network, and the checks of what clients are promised. */
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { firstConfiguration } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
+import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import { Departures } from '../departures.ts';
@@ -8,8 +10,6 @@ import { Network } from '../network.ts';
 import { Votes } from '../votes.ts';
 import { ClientChecker } from './checker.ts';
 import { writeIn } from './writes.ts';
-import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import type { SlotAges } from '../../../cluster-node/shared/contract/calls/member-call.ts';
 
 interface Receiver {
   receive(from: MemberSlot, message: PeerMessage): void;
