@@ -169,3 +169,15 @@ test('a node that has heard no other clock waits for a leader before it stamps a
   node.port.isStopping = true;
   await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'stopping', mayHaveHappened: false });
 });
+
+test.for([
+  { kind: 'plain', narrow: undefined },
+  { kind: 'checked', narrow: () => put('a') },
+])('a $kind write whose client has gone is refused and never applied', async ({ narrow }) => {
+  const node = await LoneNode.start();
+  const call = { departure: 'cancelled' as const, deadlineMs: Infinity, proposal: 0, onDeparture: null };
+  const write = node.port.propose(put('a'), TIMEOUT_MS, { isPatient: true, call, ...(narrow && { narrow }) });
+  await expect(write).rejects.toMatchObject({ mayHaveHappened: false });
+  await node.write(put('b'));
+  expect(node.valueOf('a')).toBeNull();
+});
