@@ -23,7 +23,11 @@ async function previewed() {
     const answer = (await method(Buffer.from(JSON.stringify(request)), call)) as Buffer;
     return revokeGrantedCall.answer.parse(JSON.parse(answer.toString()));
   };
-  return { node, revoke, left: () => Array.from(node.machine.leases.all(), ({ id }) => id).sort((a, b) => Number(a - b)) };
+  return {
+    node,
+    revoke,
+    left: () => Array.from(node.machine.leases.all(), ({ id }) => id).sort((a, b) => Number(a - b)),
+  };
 }
 
 test("revokes the client's leases that the preview has shown, and no others", async () => {
@@ -70,6 +74,13 @@ test.for<[string, Partial<RevokeGranted>]>([
 ])('revokes nothing after a preview %s', async ([, changed]) => {
   const { revoke, left } = await previewed();
   expect(await revoke(changed)).toMatchObject({ revoked: 0, isOutdated: true, isComplete: true });
+  expect(left()).toEqual([1n, 2n, 3n]);
+});
+
+test('revokes nothing for a client that has gone', async () => {
+  const { node, revoke, left } = await previewed();
+  await expect(revoke({}, callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
+  await node.write(put('other'));
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 

@@ -96,6 +96,13 @@ test('logs the user, so that the machine checks the permissions', async () => {
   expect(decodeCommand(node.values.at(-1) as Uint8Array).user).toBe('root');
 });
 
+test('writes nothing for a client that has gone', async () => {
+  const { node, undo } = await started();
+  await expect(undo(3n, [restore('a')], callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
+  await node.write(put('other'));
+  expect(node.valueOf('a')).toBe('first');
+});
+
 test('writes as many keys as fit into one transaction', async () => {
   const { undo } = await started();
   const writes = times(UNDO_GROUP ** 2, (at) => restore(`key-${at}`));

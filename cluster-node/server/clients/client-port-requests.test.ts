@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { decodeCommand, type Operation } from '../../kv/command.ts';
 import { batch, op } from '../../kv/machine-under-test.ts';
-import { LoneNode, put, settle, TIMEOUT_MS } from './port-under-test.ts';
+import { callOf, LoneNode, put, settle, TIMEOUT_MS } from './port-under-test.ts';
 
 const grant: Operation = { kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } };
 const renewal: Operation = { kind: 'leaseRenew', request: [1n] };
@@ -175,7 +175,7 @@ test.for([
   { kind: 'checked', narrow: () => put('a') },
 ])('a $kind write whose client has gone is refused and never applied', async ({ narrow }) => {
   const node = await LoneNode.start();
-  const call = { departure: 'cancelled' as const, deadlineMs: Infinity, proposal: 0, onDeparture: null };
+  const call = callOf(undefined, 'cancelled').counted;
   const write = node.port.propose(put('a'), TIMEOUT_MS, { isPatient: true, call, ...(narrow && { narrow }) });
   await expect(write).rejects.toMatchObject({ mayHaveHappened: false });
   await node.write(put('b'));

@@ -7,6 +7,7 @@ import { bytes } from '../../kv/machine-under-test.ts';
 import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { Call } from '../api/grpc-server.ts';
+import type { ClientCall } from '../api/port.ts';
 import { CORE_LIMITS } from '../birth/create-core.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
@@ -23,9 +24,10 @@ export const put = (key: string, value = '', lease = 0n): Operation => ({
   request: PutRequest.create({ key: bytes(key), value: bytes(value), lease }),
 });
 
-export function callOf(user?: string): Call {
+export function callOf(user?: string, departure: ClientCall['departure'] = null): Call {
   const caller = { isPatient: true, user: () => user, author: () => '' };
-  return { caller, counted: {}, timeoutMs: TIMEOUT_MS } as unknown as Call;
+  const counted: ClientCall = { departure, deadlineMs: Infinity, proposal: 0, onDeparture: null };
+  return { caller, counted, timeoutMs: TIMEOUT_MS } as unknown as Call;
 }
 
 /** Lets the loop and all promises come to rest. */
