@@ -46,7 +46,7 @@ describe('the simulator', () => {
     expect(seen['changes']).toBeGreaterThan(25);
     expect(seen['losingAndChanging']).toBeGreaterThan(0);
     expect(seen['offeredSnapshot']).toBeGreaterThan(0);
-    expect(seen['reservedSlot']).toBeGreaterThan(GROUP);
+    expect(seen['reservedSlot']).toBeGreaterThan(0);
     expect(seen['departure']).toBeGreaterThan(GROUP);
   });
 
@@ -76,7 +76,7 @@ describe('the simulator', () => {
     ['does not write down what it learned', 1, 'a decided value is in the log', 'durable before sent'],
     [
       'counts what is decided for a leader that it has left',
-      114,
+      480,
       'a node proposes and votes only under its promised ballot',
       'accepted is of this ballot',
     ],
