@@ -7,9 +7,7 @@
  *   --seed N       repeats that order
  *   --json         for machines
  */
-import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
@@ -22,10 +20,8 @@ import type {
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
-import { buildLoad, LOAD_PROGRAM } from '../../bench/clients/go-load.ts';
-import { goObstacle } from '../../bench/go-program.ts';
-import { writeClientFiles } from '../../bench/node/clusters.ts';
 import { parseCount } from '../../bench/node/suite.ts';
+import { buildGoClient, endpointsOf, startGoClient } from './go-client.ts';
 
 const WRITES_BETWEEN = 300;
 const DEADLINE_MS = 120_000;
@@ -60,9 +56,7 @@ export async function benchFaults(args: readonly string[]): Promise<void> {
     },
   });
   const [faults, seed] = [parseCount('faults', values.faults), parseCount('seed', values.seed)];
-  const obstacle = goObstacle();
-  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm run test:setup" installs them`);
-  await buildLoad();
+  await buildGoClient();
   process.stderr.write(`seed ${seed}\n`);
   const cluster = await createTestCluster(3, { snapshotRule });
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -74,23 +68,8 @@ export async function benchFaults(args: readonly string[]): Promise<void> {
 
 async function endure(cluster: TestCluster, faults: number, random: Random) {
   await cluster.begin();
-  const { ca, cert, key } = await writeClientFiles(cluster.root, cluster.authority);
-  const endpoints = () => cluster.nodes.map(({ member }) => `https://127.0.0.1:${member.clientPort}`);
-  using client = spawn(LOAD_PROGRAM, [ca, cert, key, 'endure', String(WRITES_BETWEEN), ...endpoints()]);
-  process.once('exit', () => client.kill());
-  // The library logs each failed request as JSON.
-  createInterface(client.stderr).on('line', (line) => line.startsWith('{') || process.stderr.write(`${line}\n`));
-  const lines = createInterface(client.stdout)[Symbol.asyncIterator]();
-  const answer = async (): Promise<string> => {
-    const line = await Promise.race([lines.next(), sleep(DEADLINE_MS, null, { ref: false })]);
-    if (line === null) throw new Error(`the client got no further for ${DEADLINE_MS / 1000} s`);
-    if (line.done) throw new Error('the client has failed; its reason is above');
-    return line.value;
-  };
-  const served = () => {
-    client.stdin.write(`${endpoints().join(' ')}\n`);
-    return answer();
-  };
+  using client = await startGoClient(cluster, 'endure', WRITES_BETWEEN);
+  const served = () => client.ask(endpointsOf(cluster).join(' '));
   await served();
   const order = Array.from({ length: faults }, () => random.shuffled(Object.entries(kinds))).flat();
   for (const [at, [name, cause]] of order.slice(0, faults).entries()) {
@@ -101,8 +80,7 @@ async function endure(cluster: TestCluster, faults: number, random: Random) {
     const ended = cluster.nodes.find((node) => node.hasEnded);
     if (ended) throw new Error(`${ended.member.name} has ended by itself:\n${ended.log.slice(-2000)}`);
   }
-  client.stdin.end();
-  return resultSchema.parse(JSON.parse(await answer()));
+  return resultSchema.parse(JSON.parse(await client.finish()));
 }
 
 async function kill(nodes: readonly TestNode[], lastsMs: number): Promise<void> {

@@ -9,6 +9,11 @@ export const trials = {
     load: async () => (await import('./faults.ts')).benchFaults,
     file: here('faults.ts'),
   },
+  'late-writes': {
+    about: "no key of etcd's Go client may return to an older value in 50 partitions and failovers",
+    load: async () => (await import('./late-writes.ts')).benchLateWrites,
+    file: here('late-writes.ts'),
+  },
   'site-lost': {
     about: 'a new console restores an encrypted backup after all hosts are lost; needs SeaweedFS',
     load: async () => (await import('./backups/site-lost.ts')).benchSiteLost,
