@@ -116,11 +116,11 @@ export class Player {
     return events[event];
   }
 
-  /** The returned function tells whether a member has decided more than any had at this call. */
+  /** The returned function tells whether a member has applied more than any had decided at this call. */
   #watchCatchUp(): (member: number) => boolean {
     const { members, nodes } = this.#cluster;
     const head = Math.max(...members.map(({ decidedUpTo }) => decidedUpTo));
-    return (member) => (nodes.get(member)?.status()?.decidedUpTo ?? 0) > head;
+    return (member) => (nodes.get(member)?.status()?.appliedUpTo ?? 0) > head;
   }
 
   #act(action: Action): string | null {

@@ -47,7 +47,7 @@ export async function catchUp(
     }
     const seconds = ((port.clock() - began.atUnixMs) / 1000).toFixed(1);
     outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await newLeader(port, run, began)}`;
-    return { state: 'succeeded', detail: `decided up to slot ${level.decidedUpTo}` };
+    return { state: 'succeeded', detail: `applied up to slot ${level.appliedUpTo}` };
   });
   return outcome;
 }

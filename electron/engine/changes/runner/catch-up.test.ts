@@ -7,8 +7,8 @@ import { awaitCatchUp, type CatchUp, requireCatchUp } from './catch-up.ts';
 import { WorkWatch } from './work-watch.ts';
 
 const wanted = { clusterId: 'c-00000001', nodeId: nodeIdOf(2), head: 500, signal: new AbortController().signal };
-const at = (decidedUpTo: number, more: Partial<NodeSample> = {}): Change => ({
-  sample: { decidedUpTo, pid: 7, work: null, ...more },
+const at = (slot: number, more: Partial<NodeSample> = {}): Change => ({
+  sample: { decidedUpTo: slot, appliedUpTo: slot, pid: 7, work: null, ...more },
 });
 
 /** The node is in the next state after each whole wait, and stays in the last one. */
@@ -25,7 +25,14 @@ const after = (states: Change[], more: Partial<CatchUp> = {}) =>
   awaitCatchUp(goingThrough(states), { ...wanted, ...more });
 
 it('waits as long as the node makes progress', async () => {
-  expect(await after([at(100), at(200), at(499), at(500)])).toEqual({ kind: 'caughtUp', decidedUpTo: 500 });
+  expect(await after([at(100), at(200), at(499), at(500)])).toEqual({ kind: 'caughtUp', appliedUpTo: 500 });
+});
+
+it('waits until the node has applied the slots that it has decided, as long as it applies more', async () => {
+  const applying = (...slots: number[]) => slots.map((appliedUpTo) => at(500, { appliedUpTo }));
+  expect(await after(applying(0, 200, 499, 500))).toEqual({ kind: 'caughtUp', appliedUpTo: 500 });
+  const why = expect.stringContaining('applied up to slot 499 of 500');
+  expect(await after(applying(0, 499, 499, 500))).toEqual({ kind: 'stalled', why });
 });
 
 const MIB = 1 << 20;
@@ -42,7 +49,7 @@ it('waits while the node loads or fetches, and shows how far it is', async () =>
   const states = [...start, fetching(1), fetching(8), fetching(1, 450), at(450), at(500)];
   expect(await after(states, { report })).toMatchObject({ kind: 'caughtUp' });
   expect(shown).toContain('node-2 is fetching a snapshot: 1 MiB of 9 MiB');
-  expect(shown).toContain('node-2 has decided 450 of 500 slots');
+  expect(shown).toContain('node-2 has applied 450 of 500 slots');
 });
 
 it('follows the others after a long copy, and says if it can never reach them', async () => {
@@ -54,7 +61,7 @@ it('follows the others after a long copy, and says if it can never reach them', 
       ),
       wanted,
     );
-  expect(await chasing([0, 500, 2000])).toEqual({ kind: 'caughtUp', decidedUpTo: 2000 });
+  expect(await chasing([0, 500, 2000])).toEqual({ kind: 'caughtUp', appliedUpTo: 2000 });
   const why = expect.stringContaining('it was 500 slots behind, and now is 4000');
   expect(await chasing([0, 500, 1000, 2000, 4000, 8000])).toEqual({ kind: 'outrun', why });
 });
@@ -82,8 +89,8 @@ it.each<[Change[], string]>([
   [[starting('load', 9), starting('load', 2), at(500)], 'it is loading a snapshot (2 B)'],
   [[starting('compute', 1), starting('compute', 2), at(500)], 'it does not respond'],
   [[...[1, 2, 3, 4, 5, 6].map((slot) => fetching(1, slot)), at(500)], 'it is fetching a snapshot'],
-  [[at(100), at(100), at(500)], 'decided up to slot 100 of 500'],
-  [[at(100, { behind: 'it is fetching a snapshot' })], 'decided up to slot 100 of 500 (it is fetching a snapshot)'],
+  [[at(100), at(100), at(500)], 'applied up to slot 100 of 500'],
+  [[at(100, { behind: 'it is fetching a snapshot' })], 'applied up to slot 100 of 500 (it is fetching a snapshot)'],
   [[500, 600, 700, 800].map((slot) => at(slot, { quorumConnected: slot === 800 })), 'it cannot reach a quorum'],
   [[down('stopped')], 'its service is stopped and it does not respond'],
   [[{ never: true }], 'it is not reporting'],
@@ -93,11 +100,11 @@ it.each<[Change[], string]>([
 
 it('does not take the old process for the new one', async () => {
   expect(await after([at(500)], { exceptPid: 7, isPointless: () => true })).toMatchObject({ kind: 'stalled' });
-  expect(await after([at(500), at(501, { pid: 8 })], { exceptPid: 7 })).toMatchObject({ decidedUpTo: 501 });
+  expect(await after([at(500), at(501, { pid: 8 })], { exceptPid: 7 })).toMatchObject({ appliedUpTo: 501 });
 });
 
 it('ends at once where waiting is pointless', async () => {
-  expect(await after([at(100), at(500)], { isPointless: () => true })).toEqual({ kind: 'pointless', decidedUpTo: 100 });
+  expect(await after([at(100), at(500)], { isPointless: () => true })).toEqual({ kind: 'pointless', appliedUpTo: 100 });
 });
 
 it('fails a step for a node whose log differs, however far it is', async () => {

@@ -29,7 +29,7 @@ export interface CatchUp {
 }
 
 export type CaughtUp =
-  | { readonly kind: 'caughtUp' | 'pointless'; readonly decidedUpTo: number }
+  | { readonly kind: 'caughtUp' | 'pointless'; readonly appliedUpTo: number }
   /** `why` continues the sentence "node-2 was restarted, but …". */
   | { readonly kind: 'logDiffers' | 'stalled' | 'outrun'; readonly why: string };
 
@@ -45,7 +45,7 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUp): Promise<Cau
     );
     if (result.kind !== 'caughtUp' || port.clock() - beganAtUnixMs <= SHORT_ROUND_MS) return result;
     head = headNow(port.status(wanted.clusterId));
-    const gap = head - result.decidedUpTo;
+    const gap = head - result.appliedUpTo;
     inVain = gap < leastGap ? 0 : inVain + 1;
     leastGap = Math.min(leastGap, gap);
     if (inVain < ROUNDS_IN_VAIN) continue;
@@ -61,13 +61,13 @@ async function reach(port: NodePort, wanted: CatchUp, endAtUnixMs: number): Prom
   const probe = (status: ClusterStatus): CaughtUp | null => {
     const member = memberOf(status, nodeId);
     if (member.sample === null || member.sample.pid === exceptPid) return null;
-    const { activeAlarms, decidedUpTo } = member.sample;
+    const { activeAlarms, appliedUpTo } = member.sample;
     if (activeAlarms.some(({ kind }) => kind === 'logDiffers'))
       return { kind: 'logDiffers', why: "its log differs from the majority's, so it does not participate" };
-    const isOver = decidedUpTo > before && port.clock() > endAtUnixMs;
-    before = decidedUpTo;
-    if (isOver || isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', decidedUpTo };
-    return isPointless?.(status) ? { kind: 'pointless', decidedUpTo } : null;
+    const isOver = appliedUpTo > before && port.clock() > endAtUnixMs;
+    before = appliedUpTo;
+    if (isOver || isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', appliedUpTo };
+    return isPointless?.(status) ? { kind: 'pointless', appliedUpTo } : null;
   };
   const seen = await followWork(port, { clusterId, nodeId, head, report, timeoutMs: limitMs.catchUp, signal }, probe);
   return seen ?? { kind: 'stalled', why: sayStalled(memberOf(port.status(clusterId), nodeId), head) };
@@ -76,8 +76,8 @@ async function reach(port: NodePort, wanted: CatchUp, endAtUnixMs: number): Prom
 /** Like `awaitCatchUp`, as the result of a step. `did`: what the node did, such as "was restarted". Throws FailureError `notLevel`. */
 export async function requireCatchUp(port: NodePort, wanted: CatchUp, did: string) {
   const result = await awaitCatchUp(port, wanted);
-  if ('decidedUpTo' in result)
-    return { state: 'succeeded', detail: `decided up to slot ${result.decidedUpTo}` } as const;
+  if ('appliedUpTo' in result)
+    return { state: 'succeeded', detail: `applied up to slot ${result.appliedUpTo}` } as const;
   const status = port.status(wanted.clusterId);
   const member = memberOf(status, wanted.nodeId);
   throw new FailureError({
@@ -103,5 +103,5 @@ function sayDistance({ fresh, sample, service }: MemberStatus, head: number): st
   if (sample === null)
     return service?.reason ?? `its service is ${service?.state ?? 'unknown'} and it does not respond`;
   if (!sample.quorumConnected) return 'it cannot reach a quorum';
-  return `decided up to slot ${sample.decidedUpTo} of ${head}${sample.behind === null ? '' : ` (${sample.behind})`}`;
+  return `applied up to slot ${sample.appliedUpTo} of ${head}${sample.behind === null ? '' : ` (${sample.behind})`}`;
 }

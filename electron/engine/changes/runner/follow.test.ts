@@ -32,6 +32,11 @@ test('the slot to catch up to is the highest that any node has decided', () => {
   expect(headNow(statusWith({ 2: { sample: { decidedUpTo: 1200 } }, 3: { sample: false } }))).toBe(1200);
 });
 
+test('a node that has decided a slot but not applied it has not caught up', () => {
+  const { members } = statusWith({ 2: { sample: { appliedUpTo: 999 } } });
+  expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: null }))).toEqual([true, false, true]);
+});
+
 test('neither an old process nor a silent node has caught up', () => {
   const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
   expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);

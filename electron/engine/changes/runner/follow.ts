@@ -51,13 +51,15 @@ export function headNow(status: ClusterStatus): number {
   return Math.max(0, ...status.members.map((member) => member.sample?.decidedUpTo ?? 0));
 }
 
-/**
- * The node runs, reaches a quorum, and has decided everything up to `head`. `exceptPid`: its old process, which does
- * not count.
- */
+/** Deciding a slot is not enough. For example, a new node refuses clients until it has applied the slot that added it. */
+export function hasCaughtUp({ sample }: MemberStatus, head: number): boolean {
+  return sample !== null && sample.appliedUpTo >= head;
+}
+
+/** The node runs, reaches a quorum, and has caught up. `exceptPid`: its old process, which does not count. */
 export function isLevel(member: MemberStatus, at: { head: number; exceptPid: number | null }): boolean {
   const sample = member.sample;
-  return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && sample.decidedUpTo >= at.head;
+  return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && hasCaughtUp(member, at.head);
 }
 
 /**

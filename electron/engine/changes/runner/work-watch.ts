@@ -7,7 +7,7 @@ import type { Wait } from '../../monitoring/telemetry/observations.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
-import { type Followed, follow, headNow } from './follow.ts';
+import { type Followed, follow, hasCaughtUp, headNow } from './follow.ts';
 
 /** A node that begins more snapshots than this in one wait is going in circles. */
 const MOST_SNAPSHOTS = 5;
@@ -27,7 +27,7 @@ const doing: Record<NodeWork['kind'], string> = {
 export interface Watched {
   /** Default: all members. */
   readonly nodeId?: string;
-  /** Decided slots are progress up to this one. Default: the highest at the beginning. */
+  /** Decided and applied slots are progress up to this one. Default: the highest at the beginning. */
   readonly head?: number;
   readonly report?: StepReport | undefined;
 }
@@ -73,11 +73,14 @@ export class WorkWatch {
       ) ||
       nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
     this.#show(members);
-    return members.flatMap((member) => [this.#hasDecided(member), this.#hasWorked(member)]).includes(true);
+    return members.flatMap((member) => [this.#hasAdvanced(member), this.#hasWorked(member)]).includes(true);
   }
 
-  #hasDecided({ nodeId, sample }: MemberStatus): boolean {
-    return sample !== null && this.#passes(nodeId, Math.min(sample.decidedUpTo, this.#head));
+  #hasAdvanced({ nodeId, sample }: MemberStatus): boolean {
+    if (sample === null) return false;
+    const hasDecided = this.#passes(`${nodeId} decided`, Math.min(sample.decidedUpTo, this.#head));
+    const hasApplied = this.#passes(`${nodeId} applied`, Math.min(sample.appliedUpTo, this.#head));
+    return hasDecided || hasApplied;
   }
 
   #hasWorked(member: MemberStatus): boolean {
@@ -117,11 +120,11 @@ export class WorkWatch {
   }
 
   #showSlots(members: readonly MemberStatus[], report: StepReport): void {
-    const behind = members.find(({ sample }) => sample !== null && sample.decidedUpTo < this.#head);
-    const decided = behind?.sample?.decidedUpTo ?? 0;
+    const behind = members.find((member) => member.sample !== null && !hasCaughtUp(member, this.#head));
+    const applied = behind?.sample?.appliedUpTo ?? 0;
     report.progress(
       0,
-      behind ? `${behind.name} has decided ${decided} of ${this.#head} slots` : 'waiting for the nodes',
+      behind ? `${behind.name} has applied ${applied} of ${this.#head} slots` : 'waiting for the nodes',
     );
   }
 }

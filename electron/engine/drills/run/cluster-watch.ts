@@ -2,7 +2,7 @@
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../changes/actions/action-kind.ts';
-import { headNow } from '../../changes/runner/follow.ts';
+import { hasCaughtUp, headNow } from '../../changes/runner/follow.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
@@ -65,11 +65,11 @@ export class ClusterWatch {
     const head = headNow(this.status);
     return () => {
       const { members, working, leader } = this.status;
-      const works = ({ observation, sample, standing, memberSlot }: MemberStatus) =>
+      const works = (member: MemberStatus) =>
         leader !== null &&
-        (observation?.observedAtUnixMs ?? 0) > sinceUnixMs &&
-        (sample?.decidedUpTo ?? -1) >= head &&
-        (standing !== 'voter' || working.includes(memberSlot));
+        (member.observation?.observedAtUnixMs ?? 0) > sinceUnixMs &&
+        hasCaughtUp(member, head) &&
+        (member.standing !== 'voter' || working.includes(member.memberSlot));
       const wasDown = ({ nodeId }: MemberStatus) => this.downBefore.some((one) => one.nodeId === nodeId);
       return members.filter((member) => !wasDown(member) && !works(member)).map(({ name }) => name);
     };
