@@ -25,6 +25,9 @@ export const verdictWords: Record<DrillVerdict, string> = {
   unknown: 'Unknown',
 };
 
+export const LATE_WRITES =
+  'A late write failed at its client, but took effect after a later write to the same key had succeeded. Late writes do not affect the verdict.';
+
 export const holdsWord = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
 /** What was measured of a cluster. With its timeouts, they turn a limit such as "2 failovers" into a time. */
@@ -204,6 +207,11 @@ const drillFiguresSchema = z.object({
   leaderChanges: z.number().int(),
   /** Acknowledged writes that the cluster has lost. null: it could not be read at the end. */
   lostWrites: z.number().int().nullable(),
+  /**
+   * Failed writes that took effect after a later write to their key had succeeded. No verdict depends on them. null: unknown.
+   * Missing in reports of earlier releases.
+   */
+  lateWrites: z.number().int().nullable().optional(),
   /** null: the checker gave up. */
   linearizable: z.boolean().nullable(),
   /** Writes of a lock holder that took effect after another client had the lock. null: not measured. */

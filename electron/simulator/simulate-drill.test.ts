@@ -51,6 +51,15 @@ it('counts a stall of 10 s in 27 as a third of the calls, without a load', () =>
   expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: errors 3\d\b/);
 });
 
+it('counts the writes that a slow link delivers after their clients have moved on, and passes all the same', () => {
+  const slow = simulate(['repeat: 8, steps: [{slow links: follower, delay: 3 s, for: 1 s}, {wait: 4 s}]']);
+  expect(slow.figures.lateWrites).toBeGreaterThan(0);
+  expect(slow.verdict).toBe('pass');
+  const { figures } = simulate(['kill: leader, for: 2 s', 'wait: 5 s']);
+  expect(figures.errors).toBeGreaterThan(0);
+  expect(figures.lateWrites).toBe(0);
+});
+
 it('gives the same prediction for the same seed', () => {
   const run = (seed: number) => simulate(['kill: any, for: 1 to 2 s', 'until: healthy'], { seed });
   expect(run(7)).toEqual(run(7));

@@ -36,7 +36,7 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
     const isWhole = steps.length === drill.steps.length && skipped.length + unhealed.length === 0;
     checkHistory(cluster.world.history);
     // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
-    const figures = { ...measured(), lostWrites: 0, linearizable: true };
+    const figures = { ...measured(), lostWrites: 0, lateWrites: player.writers.lateWrites, linearizable: true };
     const simulated = drill.expect.filter(({ needs }) => needs === undefined);
     return { ...verdictOf(simulated, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
   } catch (error) {

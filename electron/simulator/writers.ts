@@ -1,5 +1,7 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
 import type { Random } from '../../cluster-node/shared/basics/random.ts';
+import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
+import { countLateWrites } from '../engine/drills/checker/late-writes.ts';
 import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import { type WriterTurn, WriterTurns } from '../engine/drills/probe/writer-turns.ts';
@@ -13,6 +15,8 @@ export class Writers {
   readonly #cluster: Cluster;
   readonly #faults: HeldFaults;
   readonly #turns = new WriterTurns();
+  /** When each failed call ended. */
+  readonly #failedAtMs = new Map<ClientOperation, number>();
   /** Each yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
@@ -22,6 +26,16 @@ export class Writers {
     this.log = new ProbeLog(() => cluster.world.nowMs, callsDueEveryMs(budgetMs));
     const random = cluster.world.stream(WRITER_STREAM);
     this.#writers = this.#turns.all.map((own) => this.#work(own, budgetMs, random.fork()));
+  }
+
+  get lateWrites(): number {
+    const { history, log } = this.#cluster.world;
+    const ended = history.flatMap((call) => {
+      const failedAt = this.#failedAtMs.get(call) ?? null;
+      if (call.writes === null || (call.returned === null && failedAt === null)) return [];
+      return { key: call.key, calledAt: call.calledAtMs, failedAt, position: log.slotOf(call.writes) };
+    });
+    return countLateWrites(ended);
   }
 
   advance(): void {
@@ -61,6 +75,7 @@ export class Writers {
     while (call.returned === null && !call.isRefused && node.isUp && world.nowMs < call.calledAtMs + CALL_TIMEOUT_MS)
       yield;
     node.abandon(call);
+    if (call.returned === null) this.#failedAtMs.set(call, world.nowMs);
     if (call.returned) this.log.answered({ calledAt: call.calledAtMs, returnedAt: call.returned.atMs, isWrite });
     else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' }, call.calledAtMs);
     else this.log.failed({ kind: 'timeout', message: 'no response' }, call.calledAtMs);

@@ -32,8 +32,8 @@ export function encodeWrite(key: number, number: number): Uint8Array {
 
 export class DecidedLog {
   readonly #states: SlotState[];
-  /** A write that is decided twice takes effect once. */
-  readonly #written = new Set<number>();
+  /** The slot of each write. A write that is decided twice takes effect once. */
+  readonly #written = new Map<number, Slot>();
 
   constructor(configuration: Configuration) {
     this.#states = [{ value: new Uint8Array(), write: null, registers: new Map(), configuration }];
@@ -44,6 +44,11 @@ export class DecidedLog {
     const state = this.#states[slot];
     if (state === undefined) throw new Violation('delivery in order', `slot ${slot} was skipped`);
     return state;
+  }
+
+  /** The slot in which a write took effect. null: it has not. */
+  slotOf(write: number): Slot | null {
+    return this.#written.get(write) ?? null;
   }
 
   /** Throws Violation if the slot was decided with another value. */
@@ -61,7 +66,7 @@ export class DecidedLog {
     const bytes = Buffer.from(value);
     const write = bytes[0] === WRITE ? bytes.readUInt32BE(2) : null;
     if (write === null || this.#written.has(write)) return unchanged;
-    this.#written.add(write);
+    this.#written.set(write, this.#states.length);
     return { ...unchanged, write, registers: new Map(before.registers).set(bytes.readUInt8(1), write) };
   }
 }

@@ -1,7 +1,14 @@
 /** Previews, predictions and reports of drills, as text and in the files that options name. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { DrillPage, DrillPreview, DrillReport, DrillRun, Prediction } from '../../contract/drills.ts';
+import {
+  type DrillPage,
+  type DrillPreview,
+  type DrillReport,
+  type DrillRun,
+  LATE_WRITES,
+  type Prediction,
+} from '../../contract/drills.ts';
 import { type Columns, expectationColumns, inSeconds, stepColumns } from '../../contract/tables.ts';
 import { JUNIT_HEAD, junitOf, type NotRun } from '../../engine/drills/report/junit.ts';
 import { asCalled } from '../again.ts';
@@ -46,9 +53,11 @@ export function describeCommands({ name, commands = [], stepCommands = [] }: Dri
 }
 
 export function describePrediction(prediction: Prediction, seed: number): Lines {
+  const { lateWrites } = prediction.figures;
   return paragraphs([
     table(prediction.steps, stepColumns) ?? [],
     table(prediction.expectations, expectationColumns) ?? [],
+    ...(lateWrites ? [`Late writes: ${lateWrites}. ${LATE_WRITES}`] : []),
     prediction.limits,
     `Simulated with seed ${seed}. ${prediction.summary}`,
   ]);

@@ -1,7 +1,7 @@
 /** What the simulator predicts for the drill on this cluster. It follows the text while it is typed. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { type GivenDrill, type Prediction, seedAfter } from '../../../../electron/contract/drills.ts';
+import { type GivenDrill, LATE_WRITES, type Prediction, seedAfter } from '../../../../electron/contract/drills.ts';
 import { WhatIf } from '../../../actions/drills/what-if.tsx';
 import { calls, delayed } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
@@ -72,6 +72,7 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
           )}
           <Writes {...data.prediction} />
           <Expectations {...data.prediction} />
+          <LateWrites {...data.prediction} />
           <Steps {...data.prediction} />
           <WhatIfButton given={given} />
           <Fold title="Simulator assumptions">
@@ -81,6 +82,11 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
       )}
     </Card>
   );
+}
+
+function LateWrites({ figures: { lateWrites } }: Prediction) {
+  if (!lateWrites) return null;
+  return <p className="text-xs text-dim">{`Late writes: ${lateWrites}. ${LATE_WRITES}`}</p>;
 }
 
 function Writes({ figures: { seconds }, faults }: Prediction) {

@@ -7,7 +7,7 @@ import type { KeyState, KeyValueInput, KeyValueOutput } from '../checker/key-val
 
 export type ProbeInput = Exclude<KeyValueInput, { kind: 'delete' }>;
 
-/** Each write also creates a key that nothing overwrites. So the end shows exactly which writes were lost. */
+/** Each write also creates a key that nothing overwrites. So the end shows exactly which writes were lost or late. */
 export const receiptOf = (value: string): string => `receipts/${value}`;
 
 export async function askKey(client: EtcdClient, prefix: string, input: ProbeInput): Promise<KeyValueOutput> {

@@ -28,6 +28,29 @@ it('finds a lost write that was overwritten before anybody read it', async () =>
 });
 
 it.each([
+  [1, { a: 3, b: 2 }, 'a'],
+  [0, { a: 2, b: 3 }, 'b'],
+  [0, { b: 2 }, 'b'],
+])(
+  'counts %i late writes if "a" fails, "b" succeeds, and their revisions are %j',
+  async (lateWrites, revisions, last) => {
+    const history = new CallHistory();
+    const client = history.addClient('writer 1');
+    const put = (value: string) => ({ kind: 'put', key: 'k1', value }) as const;
+    history.addFailedWrite({ client, input: put('a'), calledAt: 0 }, { failedAt: 5, outcomeIsUnknown: true });
+    const output = { kind: 'put', revision: revisions.b } as const;
+    history.add({ client, input: put('b'), calledAt: 10, returned: { at: 15, output } });
+    const keys = new Map(
+      Object.entries(revisions).map(([value, modRevision]) => [receiptOf(value), { value: '', modRevision }]),
+    );
+    keys.set('k1', { value: last, modRevision: Math.max(...Object.values(revisions)) });
+    const judged = await history.judge({ calledAt: 50, returnedAt: 60, keys });
+    expect(judged).toMatchObject({ lateWrites, lostWrites: 0, linearizable: true });
+    expect(await history.judge(null)).toMatchObject({ lateWrites: null });
+  },
+);
+
+it.each([
   ['pass', ['a', 'b'], {}],
   ['unknown', null, {}],
   ['unknown', ['a', 'b'], { unhealed: ['A fault may be left.'] }],

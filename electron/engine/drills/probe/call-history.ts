@@ -4,6 +4,7 @@ import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { DrillFigures } from '../../../contract/drills.ts';
 import type { Operation } from '../checker/history.ts';
 import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
+import { countLateWrites, type SentWrite } from '../checker/late-writes.ts';
 import { checkLinearizable } from '../checker/linearizability.ts';
 import { type ProbeInput, receiptOf } from './ask-key.ts';
 import { KEYS } from './load.ts';
@@ -17,6 +18,8 @@ const CALLS_PER_KEY = 200;
 const MAX_CHECK_STEPS = 5_000_000;
 
 type Call = Operation<ProbeInput, KeyValueOutput>;
+type WriteInput = Exclude<ProbeInput, { kind: 'get' }>;
+type Judged = Pick<DrillFigures, 'lostWrites' | 'lateWrites' | 'linearizable' | 'counterexample'>;
 
 /** All keys of the probe, as they were read after the load. */
 export interface FinalRead {
@@ -29,6 +32,8 @@ export const isWrite = ({ kind }: KeyValueOutput): boolean => kind === 'put' || 
 
 export class CallHistory {
   readonly #calls: Call[] = [];
+  /** Also those that certainly should have had no effect. */
+  readonly #failedWrites: { input: WriteInput; calledAt: number; failedAt: number }[] = [];
   readonly #clients = ['final read'];
 
   /** Returns the client's number. */
@@ -40,18 +45,27 @@ export class CallHistory {
     this.#calls.push(call);
   }
 
+  addFailedWrite(
+    call: { client: number; input: WriteInput; calledAt: number },
+    { failedAt, outcomeIsUnknown }: { failedAt: number; outcomeIsUnknown: boolean },
+  ): void {
+    this.#failedWrites.push({ ...call, failedAt });
+    if (outcomeIsUnknown) this.add({ ...call, returned: null });
+  }
+
   drawKey(random: Random): string {
     return `k${KEYS * Math.floor(this.#calls.length / (KEYS * CALLS_PER_KEY)) + random.integer(1, KEYS)}`;
   }
 
   /** `final` null: the cluster could not be read. */
-  async judge(final: FinalRead | null): Promise<Pick<DrillFigures, 'lostWrites' | 'linearizable' | 'counterexample'>> {
+  async judge(final: FinalRead | null): Promise<Judged> {
     const lost = this.#calls.flatMap(({ input, returned }) =>
       input.kind !== 'get' && returned && isWrite(returned.output) && !final?.keys.has(receiptOf(input.value))
         ? [input]
         : [],
     );
     const lostWrites = final && lost.length;
+    const lateWrites = final && countLateWrites(this.#writes(final));
     const byKey = Map.groupBy(this.#calls, ({ input }) => input.key);
     // A lost write may have been overwritten before anybody read its key. Then only its receipt shows the violation.
     if (final && lost[0]) byKey.set(receiptOf(lost[0].value), this.#writeOfReceipt(lost[0]));
@@ -67,12 +81,25 @@ export class CallHistory {
         returnedAtMs: returned?.at ?? calledAt,
         text,
       }));
-      return { lostWrites, linearizable: false, counterexample };
+      return { lostWrites, lateWrites, linearizable: false, counterexample };
     }
-    return { lostWrites, linearizable, counterexample: [] };
+    return { lostWrites, lateWrites, linearizable, counterexample: [] };
   }
 
-  #writeOfReceipt(write: Exclude<ProbeInput, { kind: 'get' }>): Call[] {
+  /** The receipt of a failed write shows whether it took effect, and in which revision. */
+  #writes({ keys }: FinalRead): SentWrite[] {
+    const succeeded = this.#calls.flatMap(({ input: { key }, calledAt, returned }) =>
+      returned && 'revision' in returned.output
+        ? { key, calledAt, failedAt: null, position: returned.output.revision }
+        : [],
+    );
+    const failed = this.#failedWrites.map(({ input: { key, value }, calledAt, failedAt }) => {
+      return { key, calledAt, failedAt, position: keys.get(receiptOf(value))?.modRevision ?? null };
+    });
+    return [...succeeded, ...failed];
+  }
+
+  #writeOfReceipt(write: WriteInput): Call[] {
     const call = this.#calls.find(({ input }) => input === write);
     if (!call?.returned || !('revision' in call.returned.output)) return [];
     const returned = {

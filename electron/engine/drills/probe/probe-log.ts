@@ -138,6 +138,7 @@ export class ProbeLog {
       p50Ms: at(0.5),
       p99Ms: at(0.99),
       lostWrites: null,
+      lateWrites: null,
       linearizable: null,
       staleLockWrites: null,
       counterexample: [],

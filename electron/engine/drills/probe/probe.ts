@@ -200,8 +200,8 @@ export class Probe {
       return output;
     } catch (thrown) {
       const error = callErrorOf(thrown);
-      if (input.kind !== 'get' && error.outcomeIsUnknown)
-        this.#history.add({ client, input, calledAt, returned: null });
+      const failure = { failedAt: this.log.elapsedMs, outcomeIsUnknown: error.outcomeIsUnknown };
+      if (input.kind !== 'get') this.#history.addFailedWrite({ client, input, calledAt }, failure);
       return error;
     }
   }

@@ -1,7 +1,7 @@
 /** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
 
 import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
+import { type DrillPage, type DrillReport, LATE_WRITES, verdictWords } from '../../../contract/drills.ts';
 
 type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;
 
@@ -13,6 +13,8 @@ const rows: Record<string, (run: Compared) => string> = {
   'leader changes': ({ figures }) => String(figures.leaderChanges),
   'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
   'lost writes': ({ figures }) => `${figures.lostWrites ?? 'unknown'} of ${figures.writes}`,
+  'late writes': ({ figures: { lateWrites } }) =>
+    lateWrites === undefined ? 'not recorded' : String(lateWrites ?? 'unknown'),
   'median latency': ({ figures }) => time(figures.p50Ms),
   'p99 latency': ({ figures }) => time(figures.p99Ms),
 };
@@ -30,6 +32,7 @@ export function comparisonOf(report: DrillReport): DrillPage['comparison'] {
     head: ['metric', ...columns.keys()],
     rows: Object.entries(cells).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
     notes: [
+      ...([...columns.values()].some(({ figures }) => figures.lateWrites) ? [LATE_WRITES] : []),
       ...sayWays(report),
       previous === null
         ? 'There is no earlier report of this drill on this cluster.'

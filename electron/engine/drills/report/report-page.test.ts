@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { DrillReport } from '../../../contract/drills.ts';
+import { type DrillReport, drillReportSchema } from '../../../contract/drills.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
 import { junitOf } from './junit.ts';
@@ -73,6 +73,17 @@ it('sets the prediction and the last run beside the figures', () => {
   const { html } = reportPage({ ...report, prediction, previous });
   expect(html).toContain('<td>write downtime<td>400 ms<td>350 ms<td>2 s');
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
+});
+
+it('tells late writes that were counted from those that are unknown or were not recorded', () => {
+  const { lateWrites: _, ...earlier } = figures;
+  const prediction = { ...report, limits: [] };
+  const previous = { ...report, figures: earlier, isSameFile: true };
+  const pageOf = (lateWrites: number) =>
+    reportPage(drillReportSchema.parse({ ...report, figures: { ...figures, lateWrites }, prediction, previous })).html;
+  expect(pageOf(2)).toContain('<td>late writes<td>2<td>unknown<td>not recorded');
+  expect(pageOf(2)).toContain('do not affect the verdict');
+  expect(pageOf(0)).not.toContain('do not affect the verdict');
 });
 
 it('says which way the clients took, unless the report is of an earlier release', () => {
