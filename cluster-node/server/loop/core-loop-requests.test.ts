@@ -142,6 +142,31 @@ test('a snapshot waits for all decided entries, however long they take', async (
   expect(done.slice(-2)).toEqual(['applied 3', 'install after 12 steps']);
 });
 
+test('a snapshot waits for the entries behind a long one that has just ended', async () => {
+  let [nowMs, isLong] = [0, true];
+  const event: Effect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
+  const { loop, done } = scripted([[deliver(1), deliver(2)], [event]], {
+    nowMs: () => (nowMs += 10),
+    apply: () => (isLong ? 'unfinished' : null),
+    onInstall: () => done.push('install'),
+  });
+  loop.submit(link);
+  await turn();
+  isLong = false;
+  loop.submit(link);
+  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  await turn();
+  expect(done.slice(-3)).toEqual(['applied 1', 'applied 2', 'install']);
+});
+
+test('a long entry whose last step stops the node is not applied again', async () => {
+  let steps = 0;
+  const { loop } = scripted([[deliver(1)]], { apply: () => (++steps === 1 ? 'unfinished' : (loop.stop(), null)) });
+  loop.submit(link);
+  await turn();
+  expect(steps).toBe(2);
+});
+
 test('each record is given to the log once, in order', async () => {
   const { loop, records } = scripted([[persist(1)], [persist(2), persist(3)]]);
   for (let turns = 0; turns < 3; turns++) {
