@@ -2,7 +2,7 @@
  * The small notes on hosts, in the formats of 0.2.0 unless a later release is named. Most readers take a note that they
  * cannot parse for a missing one, so an upgrade would lose it in silence. Add notes here, and never change one.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -12,9 +12,17 @@ import { readKeptDevices } from '../../../cluster-node/monitoring/hardware/devic
 import { keptDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
 import { TurnNote } from '../../../cluster-node/programs/maintenance/turn-note.ts';
 import { readDiskExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
+import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
+import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
+import { ClientLimits } from '../../../cluster-node/server/api/client-limits.ts';
+import { revisionAgesFile } from '../../../cluster-node/server/clients/revision-ages.ts';
+import { type ExchangeParts, SharingExchange } from '../../../cluster-node/server/clients/sharing-exchange.ts';
 import { KnownDisks } from '../../../cluster-node/server/members/known-disks.ts';
 import { Checksums } from '../../../cluster-node/server/state/checksums.ts';
+import { GrantorFile } from '../../../cluster-node/server/state/grantor-file.ts';
 import { LogNotes } from '../../../cluster-node/server/state/log-notes.ts';
+import { authorIn } from '../../../cluster-node/shared/contract/clients/stamp.ts';
+import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import { readBirth } from '../../../cluster-node/storage/birth.ts';
 import { parseKnownDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
 import { refuseSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
@@ -24,6 +32,8 @@ import { ownerIn } from '../../../electron/engine/changes/record/lock-file.ts';
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));
 afterAll(() => rmSync(folder, { recursive: true }));
+
+const write = (name: string, content: string | Buffer) => writeFileSync(join(folder, name), content);
 
 const fromFile = (read: (path: string) => Promise<unknown>) => (text: string) => {
   const path = join(folder, 'note.json');
@@ -165,7 +175,6 @@ test('the lock of an operation names its owner', () => {
 });
 
 describe('0.3.0', () => {
-  const write = (name: string, content: string | Buffer) => writeFileSync(join(folder, name), content);
   const logNotes = new LogNotes(folder, { warn: () => undefined });
 
   test('an entry of alerts.json keeps its finding and cause', () => {
@@ -226,4 +235,63 @@ test('devices.json of 0.4.0 is read whole', async () => {
     ],
   };
   expect(await fromFile(readKeptDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
+});
+
+describe('0.5.0', () => {
+  const logger = { warn: () => expect.unreachable('a warning') };
+
+  test('client-limits.json still limits its clients', () => {
+    const stored =
+      '{"atUnixMs":1798442248377,"orders":[{"client":"billing","rate":100,"ttlMs":3600000,"version":1798442243377,"ageMs":5000},{"client":"apps at 10.0.0.7","rate":0,"ttlMs":60000,"version":1798442248377,"ageMs":0}]}';
+    const limits = new ClientLimits(
+      () => 0,
+      () => {},
+    );
+    void new SharingExchange({ sharing: { limits }, stored, unixMs: () => AT + 1000 } as ExchangeParts);
+    expect(nodeLayout.clientLimits).toBe('client-limits.json');
+    expect(limits.active()).toMatchObject([
+      { client: 'billing', rate: 100, remainingMs: 3_594_000 },
+      { client: 'apps at 10.0.0.7', rate: 0, remainingMs: 59_000 },
+    ]);
+    expect(limits.blocks({ address: '10.0.0.7', certificate: 'apps', user: null })).toBe(true);
+  });
+
+  test('compaction.json has the ages of revisions', () => {
+    write(
+      'compaction.json',
+      '{"formatVersion":1,"generationId":"c-ywgtld73","savedAtUnixMs":1798442248377,"ages":[{"revision":4,"ageMs":60000},{"revision":9,"ageMs":0}]}',
+    );
+    const path = join(folder, nodeLayout.compaction);
+    const ages = revisionAgesFile({ path, generationId: 'c-ywgtld73', nowUnixMs: () => AT + 1000, logger });
+    expect(ages.load(Infinity)).toEqual([
+      { revision: 4, ageMs: 61_000 },
+      { revision: 9, ageMs: 1000 },
+    ]);
+  });
+
+  test('crashes.json continues a crash loop', async () => {
+    mkdirSync(join(folder, 'recorder'));
+    write(
+      'recorder/crashes.json',
+      '[{"atUnixMs":1798442228377,"text":"It was killed."},{"atUnixMs":1798442238377,"text":"It was killed."},{"atUnixMs":1798442248377,"text":"It was killed."}]',
+    );
+    const crashes = new CrashHistory(folder, () => AT);
+    await crashes.noteStart(undefined, { wasInjected: false });
+    expect(crashes.repeated()).toEqual({ count: 3, withinMs: 20_000, last: 'It was killed.' });
+  });
+
+  test('lease-grantors names the client of a lease in the snapshot', async () => {
+    const snapshot = [
+      'AUAAAAABAAAAAQAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAADYAAAAAAAAAAhIAAAABAAcAAAAAAAAAAQAAAAAAAAADCAAAAAEAAAAAAAAACBgAAAAHAAAAAAAAADwAAAAAAAAAAQAAAAAAAAA=',
+      'BxQAAAAAAAAAAAAAAAAAAAAAAAAAcwxcww==',
+    ];
+    write(
+      'lease-grantors',
+      '1260415470 {"existedAt":1,"grantors":[{"author":"[\\"10.0.0.7\\",\\"apps\\",\\"shop\\"]","leases":[["7",1]]}]}\n',
+    );
+    const machine = await KeyValueMachine.restore(snapshot.map((chunk) => Buffer.from(chunk, 'base64')));
+    await new GrantorFile(folder, 'c-ywgtld73', logger).load(machine);
+    const author = authorIn(machine.leases.get(7n)?.grantor.author ?? '');
+    expect(author).toEqual({ kind: 'client', address: '10.0.0.7', certificate: 'apps', user: 'shop' });
+  });
 });
