@@ -16,6 +16,7 @@ const QUIET: Partial<Mix> = {
   maxBatchBytes: 65_536,
   maxUndecidedSlots: 4096,
   maxUndecidedBytes: 65_536,
+  nearMs: 0,
   memorySlots: 2,
   snapshotSlots: 20,
   offersSnapshots: false,
