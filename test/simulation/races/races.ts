@@ -87,6 +87,7 @@ function overtakenSnapshot(stage: Stage): void {
   const [leader, , laggard] = stage.nodes;
   const isolation = stage.isolate(laggard);
   stage.write(leader);
+  stage.pass(20);
   const pages = stage.hold(({ to, message }) => to === laggard.member && message.kind === 'catchUpEntries');
   isolation.end();
   stage.until('a page is sent', () => pages.parcels.length > 0);
