@@ -8,6 +8,8 @@ import type { ClientConnection } from './client-connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
 export const RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
+/** A client's library opens this stream by itself, so it counts as a probe. */
+export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The header hides no other call. */
 const PROBED_METHOD = 'Cluster/MemberList';
 /** The other conversations have one request and one answer, which may take long. */
@@ -15,6 +17,7 @@ const conversationTypes: Readonly<Record<string, MethodType>> = {
   '/etcdserverpb.Watch/Watch': 'bidi_stream',
   '/etcdserverpb.Lease/LeaseKeepAlive': 'bidi_stream',
   '/v3electionpb.Election/Observe': 'server_stream',
+  [HEALTH_WATCH_PATH]: 'server_stream',
 };
 
 export type BeginCall = (path: string, headers: RequestHeaders, caller: Caller) => CountedCall;
@@ -36,7 +39,7 @@ export function countCalls(
   return (connection) => (path, headers, caller) => {
     const who = connection.identify(caller.loggedInUser());
     const method = meter.methods.get(path) ?? unknown;
-    const isProbe = method.name === PROBED_METHOD && headers.has(PROBE_HEADER);
+    const isProbe = path === HEALTH_WATCH_PATH || (method.name === PROBED_METHOD && headers.has(PROBE_HEADER));
     if (!isProbe) who.hasCalled = true;
     if (method.name === RENEWAL_METHOD) connection.renewsLeases = true;
     return new CountedCall(isProbe ? null : meter, method, who);

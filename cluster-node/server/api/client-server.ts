@@ -33,6 +33,7 @@ import { downgradeMethods } from './downgrade-service.ts';
 import { FairSharing } from './fair-sharing.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { guarded } from './guard.ts';
+import { healthCheckMethod, healthWatchMethod, isInService } from './health-service.ts';
 import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
@@ -148,6 +149,7 @@ export function createClientServer(
       ...maintenanceMethods(port),
       ...downgradeMethods(),
       ...clusterMethods(port),
+      healthCheckMethod(port),
       ...memberMethods(port, tlsTexts ? 'https' : 'http'),
       ...alarmMethods(port),
       ...authMethods(port, tokens),
@@ -160,6 +162,7 @@ export function createClientServer(
       ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
       ...keepAliveMethods(port, (client) => !sharing.limits.admits(client), sharing.paceRenewal.bind(sharing)),
       ...lockMethods(port, bounds.maxRequestBytes, sharing),
+      healthWatchMethod(port),
     ]),
   });
   const service = {
@@ -227,9 +230,7 @@ export function createClientServer(
   server.maxConnections = bounds.connections;
   let local: Server | null = null;
   const rounds = setInterval(() => {
-    // A node that is removed or shut receives no more changes.
-    const isMember = port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot);
-    if (isMember && !port.isShut) openConversations.look(hasLeader());
+    if (isInService(port)) openConversations.look(hasLeader());
     else openConversations.endAll();
     openConnections.closeSurplus(isBlocked);
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);

@@ -1,15 +1,8 @@
-/** etcdserverpb.Maintenance/Status and grpc.health.v1: this node's status. */
-import {
-  HealthCheckRequest,
-  HealthCheckResponse,
-  HealthCheckResponse_ServingStatus,
-} from '../../shared/contract/etcd/health.ts';
+/** etcdserverpb.Maintenance/Status: this node's status. */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
-import { grpcCode } from '../../kv/errors.ts';
 import { alarmsOf } from './alarm-service.ts';
 import { Headers, unary } from './calls.ts';
 import { ETCD_VERSION } from './etcd-version.ts';
-import { GrpcError } from './grpc-frame.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { memberIdOf, termOf } from './identity.ts';
 import type { NodePort } from './port.ts';
@@ -20,15 +13,6 @@ export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
     [
       '/etcdserverpb.Maintenance/Status',
       unary({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
-    ],
-    [
-      '/grpc.health.v1.Health/Check',
-      unary({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) => {
-        if (service !== '' && service !== 'etcdserverpb.Health')
-          throw new GrpcError(grpcCode.notFound, 'unknown service');
-        const { SERVING, NOT_SERVING } = HealthCheckResponse_ServingStatus;
-        return { status: port.status().believedLeader === 0 ? NOT_SERVING : SERVING };
-      }),
     ],
   ];
 }

@@ -118,7 +118,7 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   if (refusal) return endWithStatus(stream, counted, refusal);
   const { budget, lasting, turns } = service.connection.current;
   const room = new ByteAccount(budget);
-  const mayConverse = conversing && (!room.isScarce || counted.method.name === RENEWAL_METHOD);
+  const mayConverse = conversing && (!room.isScarce || counted.method.name === RENEWAL_METHOD || !counted.counts);
   const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const { maxMessageBytes } = service.limits;

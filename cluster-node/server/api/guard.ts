@@ -27,6 +27,7 @@ const OPEN = new Set([
   '/etcdserverpb.Cluster/MemberList',
   '/etcdserverpb.Maintenance/Status',
   '/grpc.health.v1.Health/Check',
+  '/grpc.health.v1.Health/Watch',
 ]);
 /** These show what is wrong with a node, and save what only it has. */
 const FOR_OPERATORS = [

@@ -34,11 +34,11 @@ export class OpenConversations {
     for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
   }
 
-  /** Ends watches and waits for locks. Renewals go on, because the loss of a lease cannot be undone. */
+  /** Ends watches and waits for locks. Probes go on, and so do renewals, because the loss of a lease cannot be undone. */
   endBlocked(isBlocked: (client: Client) => boolean): void {
     for (const speaker of this.#needsLeader.keys()) {
       const { counted } = speaker;
-      if (counted.method.name === RENEWAL_METHOD || !isBlocked(counted.who.client)) continue;
+      if (!counted.counts || counted.method.name === RENEWAL_METHOD || !isBlocked(counted.who.client)) continue;
       counted.isLimited = true;
       speaker.abort(tooManyRequests());
     }

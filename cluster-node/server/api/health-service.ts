@@ -1,0 +1,60 @@
+/** grpc.health.v1.Health. Clients with health checking enabled keep a `Watch` open on each connection. */
+import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import {
+  HealthCheckRequest,
+  HealthCheckResponse,
+  HealthCheckResponse_ServingStatus as Status,
+} from '../../shared/contract/etcd/health.ts';
+import { grpcCode } from '../../kv/errors.ts';
+import { HEALTH_WATCH_PATH } from './call-counting.ts';
+import { decodeRequest, fail, unary } from './calls.ts';
+import type { ConversationMethod } from './grpc-conversation.ts';
+import type { UnaryMethod } from './grpc-server.ts';
+import { oneRequest } from './patient-call.ts';
+import type { NodePort } from './port.ts';
+
+const SERVICES = new Set(['', 'etcdserverpb.Health']);
+/** How often the status is compared with the one that the watchers were sent. */
+const POLL_MS = 100;
+
+/** False for a node that is removed or shut. It receives no more changes. */
+export function isInService({ members, self, isShut }: NodePort): boolean {
+  return !isShut && members.some(({ memberSlot }) => memberSlot === self.memberSlot);
+}
+
+function statusOf(port: NodePort): Status {
+  return isInService(port) && port.status().believedLeader !== 0 ? Status.SERVING : Status.NOT_SERVING;
+}
+
+export function healthCheckMethod(port: NodePort): [string, UnaryMethod] {
+  const method = unary({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) =>
+    SERVICES.has(service) ? { status: statusOf(port) } : fail({ code: grpcCode.notFound, message: 'unknown service' }),
+  );
+  return ['/grpc.health.v1.Health/Check', method];
+}
+
+/** Sends the current status and then each change. As in etcd, the stream of an unknown service stays open. */
+export function healthWatchMethod(port: NodePort): [string, ConversationMethod] {
+  const watchers = new Set<(status: Status) => void>();
+  let timer: NodeJS.Timeout | undefined;
+  const poll = () => {
+    const status = statusOf(port);
+    for (const tell of watchers) tell(status);
+    timer = watchers.size > 0 ? timer?.refresh() : undefined;
+  };
+  const method: ConversationMethod = (speaker) => {
+    let told: Status | null = null;
+    const tell = (status: Status) => {
+      if (status !== told) speaker.say(encodeMessage(HealthCheckResponse, { status }));
+      told = status;
+    };
+    const begin = (bytes: Uint8Array) => {
+      if (!SERVICES.has(decodeRequest(HealthCheckRequest, bytes).service)) return tell(Status.SERVICE_UNKNOWN);
+      watchers.add(tell);
+      timer ??= setTimeout(poll, POLL_MS).unref();
+      tell(statusOf(port));
+    };
+    return { ...oneRequest(speaker, begin), onClose: () => void watchers.delete(tell) };
+  };
+  return [HEALTH_WATCH_PATH, method];
+}
