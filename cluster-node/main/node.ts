@@ -124,6 +124,7 @@ export class SynodNode {
       filter,
       logDisk: this.#logDisk,
       isLoopBacklogged: () => this.#loop.isBacklogged,
+      isAbandoned: ({ boot, sequence }) => boot === this.#boot && !pending.isWanted(sequence),
       submit,
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),

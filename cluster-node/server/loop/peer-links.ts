@@ -52,6 +52,7 @@ export interface PeerLinksParts {
   readonly check: Pick<ReplicaCheck, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
   readonly logDisk: LogDisk;
   readonly isLoopBacklogged: () => boolean;
+  readonly isAbandoned: NonNullable<TransportOptions['isAbandoned']>;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
   readonly recorder: Pick<Recorder, 'event'>;

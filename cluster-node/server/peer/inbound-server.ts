@@ -29,6 +29,13 @@ const NEWCOMERS_AT_MOST = 64;
 /** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
 const SILENCE_MS = 3000;
 const LAST_CHANCE_MS = 500;
+/**
+ * After a shorter silence the connection goes on, with the bytes that waited in the kernels while packets were dropped or
+ * a process stood still. The sender cannot take those back, not even by closing its socket.
+ */
+const INTERRUPTION_MS = 1000;
+/** How long those bytes may take to arrive. */
+const BACKLOG_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
 /** Pings also come with messages, thousands in a second. */
 const PONG_AGAIN_MS = 200;
@@ -36,6 +43,12 @@ const PONG_AGAIN_MS = 200;
 const PONG_DELAY_MS = 10;
 const TLS_RECORD_BYTES = 16 * 1024;
 const PONG = encodeFrame({ kind: 'pong' });
+
+interface Arrival {
+  readonly bytes: number;
+  /** The connection was interrupted just now, so the message may have been sent long ago. */
+  readonly isLate: boolean;
+}
 
 export interface InboundServerOptions {
   readonly hello: Hello;
@@ -57,7 +70,11 @@ export interface InboundServerOptions {
   readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
   /** A part of a large message has come. */
   readonly onArriving?: (from: MemberSlot) => void;
-  readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame, bytes: number) => void;
+  readonly onMessage: (
+    from: MemberSlot,
+    message: PeerMessage | DigestFrame | MemberCallFrame,
+    arrival: Arrival,
+  ) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
   /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
   readonly onBackupConnection?: ((socket: tls.TLSSocket) => void) | undefined;
@@ -128,7 +145,12 @@ export class InboundServer {
       this.#newcomers.admit(socket);
       return onBackupConnection(socket);
     }
+    let heardAtMs = Number.POSITIVE_INFINITY;
+    let lateUntilMs = 0;
     const onData = (chunk: Buffer): void => {
+      const nowMs = performance.now();
+      if (nowMs - heardAtMs > INTERRUPTION_MS) lateUntilMs = nowMs + BACKLOG_MS;
+      heardAtMs = nowMs;
       // On a thin link, the peer's pings wait behind a large message.
       if (member !== 0 && chunk.length >= TLS_RECORD_BYTES) {
         this.#pong(socket);
@@ -137,7 +159,7 @@ export class InboundServer {
       try {
         for (const body of splitter.push(chunk)) {
           const frame = decodeFrame(body);
-          if (member !== 0) this.#onFrame(socket, member, { frame, bytes: body.length });
+          if (member !== 0) this.#onFrame(socket, member, { frame, bytes: body.length, isLate: nowMs < lateUntilMs });
           else if (frame.kind === 'hello' && frame.purpose === 'snapshot') {
             // The peer sends nothing before our hello, so this chunk cannot contain bytes of the next protocol.
             socket.off('data', onData).setTimeout(0);
@@ -217,13 +239,14 @@ export class InboundServer {
     }, PONG_DELAY_MS).unref();
   }
 
-  #onFrame(socket: tls.TLSSocket, member: MemberSlot, { frame, bytes }: { frame: Frame; bytes: number }): void {
+  #onFrame(socket: tls.TLSSocket, member: MemberSlot, arrival: Arrival & { frame: Frame }): void {
+    const { frame } = arrival;
     if (frame.kind === 'ping') {
       this.#checkLog(member, frame);
       this.#pong(socket);
     } else if (frame.kind === 'hello' || frame.kind === 'refused' || frame.kind === 'pong')
       throw new Refusal(`an unexpected ${frame.kind}`);
-    else this.#options.onMessage(member, frame, bytes);
+    else this.#options.onMessage(member, frame, arrival);
   }
 }
 

@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { isRefusal, LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../../shared/contract/cluster/link-flaws.ts';
+import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { flawInRefusal, flawOfCertificate } from './certificate-refusal.ts';
 import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
@@ -50,6 +51,8 @@ export interface OutboundLinkOptions {
   /** Why the node that answered with this hello must be refused; null if it is fine. */
   readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   readonly tls: PeerTls;
+  /** Asked when a forwarded request is about to be written to the socket. */
+  readonly isAbandoned?: ((request: RequestId) => boolean) | undefined;
   readonly onUp: () => void;
   /** Only after `onUp`. */
   readonly onDown: (reason: string) => void;
@@ -104,9 +107,9 @@ export class OutboundLink {
   }
 
   /** Sends with everything else of this event-loop turn, at `flush` or at its end; lost when the connection is down. */
-  send(frame: Buffer, isEssential: boolean): void {
+  send(frame: Buffer, isEssential: boolean, request?: RequestId): void {
     if (!this.#isUp) return;
-    this.#queue.push({ bytes: frame, isEssential });
+    this.#queue.push({ bytes: frame, isEssential, request });
     this.#dueFlush ??= setImmediate(() => this.flush());
   }
 
@@ -116,7 +119,8 @@ export class OutboundLink {
     const socket = this.#socket;
     if (!this.#isUp || socket === null) return;
     while (!this.#queue.isEmpty && !socket.writableNeedDrain) {
-      const frames = this.#queue.take(WRITE_BYTES);
+      const frames = this.#queue.take(WRITE_BYTES, this.#options.isAbandoned);
+      if (frames.length === 0) return;
       const news = this.#news();
       if (news !== null) frames.unshift(news);
       writeTogether(socket, frames);

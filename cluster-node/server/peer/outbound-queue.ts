@@ -2,6 +2,8 @@
  * Frames on their way to one peer, bounded in bytes. Paxos tolerates loss, so past the bound old frames are dropped,
  * heartbeats first.
  */
+import type { RequestId } from '../../shared/contract/cluster/peer.ts';
+
 export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /**
  * A frame with a very large request would fill the queue alone, and be dropped for the next frame every time. So it does
@@ -12,6 +14,8 @@ const HUGE_BYTES = MAX_QUEUED_BYTES / 2;
 interface QueuedFrame {
   readonly bytes: Buffer;
   readonly isEssential: boolean;
+  /** The request that the frame forwards. */
+  readonly request?: RequestId | undefined;
 }
 
 export class OutboundQueue {
@@ -34,17 +38,20 @@ export class OutboundQueue {
     if (this.#bytes > MAX_QUEUED_BYTES) this.#shrink();
   }
 
-  /** The oldest frames up to `maxBytes`, at least one; the queue must not be empty. */
-  take(maxBytes: number): Buffer[] {
+  /** The oldest frames up to `maxBytes`, or a single larger one. Those of abandoned requests are dropped. */
+  take(maxBytes: number, isAbandoned?: (request: RequestId) => boolean): Buffer[] {
     const taken: Buffer[] = [];
     let bytes = 0;
+    let removed = 0;
     for (const frame of this.#frames) {
       if (taken.length > 0 && bytes + frame.bytes.length > maxBytes) break;
+      removed += 1;
+      this.#bytes -= countedBytes(frame);
+      if (frame.request !== undefined && isAbandoned?.(frame.request)) continue;
       taken.push(frame.bytes);
       bytes += frame.bytes.length;
-      this.#bytes -= countedBytes(frame);
     }
-    this.#frames.splice(0, taken.length);
+    this.#frames.splice(0, removed);
     return taken;
   }
 

@@ -13,7 +13,7 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supersedes } from '../../shared/contract/cluster/generation.ts';
 import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
 import { isRefusalByPeer, type LinkFlaw, type PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
 import { LineLimit } from '../net/line-limit.ts';
@@ -47,6 +47,8 @@ export interface TransportOptions {
   readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   /** Likewise for a member that has this many records on its disk now. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
+  /** Whether a request that waits to be forwarded is this node's own, and no longer wanted. */
+  readonly isAbandoned?: (request: RequestId) => boolean;
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
   readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
   readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
@@ -111,12 +113,15 @@ export class Transport {
         if (hello.purpose === 'messages') options.onInbound(memberSlot);
       },
       onArriving: (from) => filter.dropsFrom(from) || options.onArriving?.(from),
-      onMessage: (from, message, bytes) => {
+      onMessage: (from, message, { bytes, isLate }) => {
         if (filter.dropsFrom(from)) return;
         if (options.meter) options.meter.of(from).receivedBytes += bytes;
         if (message.kind === 'heartbeatReply') this.#links.get(from)?.link.page.onHeartbeatReply(message.sequence);
         if (message.kind === 'stateDigest') options.onDigest(from, message);
         else if (message.kind === 'memberCall') options.onMemberCall(from, message);
+        else if (message.kind === 'forward' && isLate)
+          // Its client may have gone and written a newer value since. If the client still waits, its node sends it again.
+          this.send(from, { kind: 'forwardRefused', request: message.request, reason: 'busy' });
         else options.onMessage(from, message);
       },
       onSnapshotConnection: (from, socket) => {
@@ -167,12 +172,13 @@ export class Transport {
     if (message.kind !== 'stateDigest' && message.kind !== 'memberCall' && !link.page.admits(message, frame.length))
       return;
     if (totals) totals.sentBytes += frame.length;
-    if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential);
-    else link.send(frame, isEssential);
+    const request = message.kind === 'forward' ? message.request : undefined;
+    if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential, request);
+    else link.send(frame, isEssential, request);
   }
 
-  #sendLater(to: MemberSlot, frame: Buffer, isEssential: boolean): void {
-    this.#options.filter.delay(to, frame.length, () => this.#links.get(to)?.link.send(frame, isEssential));
+  #sendLater(to: MemberSlot, ...sent: Parameters<OutboundLink['send']>): void {
+    this.#options.filter.delay(to, sent[0].length, () => this.#links.get(to)?.link.send(...sent));
   }
 
   /** Sends now what would otherwise be sent at the end of the turn. */
@@ -266,6 +272,7 @@ export class Transport {
       length,
       onHello: (hello) => this.#onHello(hello),
       flawOf: this.#options.flawOf,
+      isAbandoned: this.#options.isAbandoned,
       tls,
       onUp: () => onLink(peer.memberSlot, true),
       onFlaw: (flaw, reason) => this.#options.onFlaw?.(peer.memberSlot, flaw, reason),
