@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { decodeConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
+import { Client, prefix } from '../../kv/watches-under-test.ts';
 import { buildFromSnapshotFile } from '../../storage/snapshot-file.ts';
 import { LoneNode, put } from './port-under-test.ts';
 
@@ -25,11 +26,14 @@ test('a snapshot holds the state at its slot, whatever is written while it is re
   expect(decodeConfiguration(info.configuration).members).toHaveLength(1);
 });
 
-test('watchers hear of each applied slot', async () => {
+test('a watcher hears of past changes, and of new ones as they are applied', async () => {
   const node = await LoneNode.start();
-  const onApplied = vi.spyOn(node.port.watches, 'onApplied');
-  await node.write(put('a'));
-  expect(onApplied).toHaveBeenCalled();
+  await node.write(put('a/past'));
+  const watcher = new Client(prefix('a'));
+  node.port.watches.add(watcher, 1);
+  await expect.poll(() => watcher.timesInStep).toBe(1);
+  await node.write(put('a/new'));
+  expect(watcher.heard).toEqual(['a/past', 'a/new']);
 });
 
 test('the API learns what the members can execute', async () => {

@@ -1,7 +1,7 @@
 /** When a waiting call may be answered, and what it may be told. */
 import { expect, test } from 'vitest';
 import type { OperationResult } from '../../kv/execute.ts';
-import type { NodeUnavailableError } from '../api/port.ts';
+import type { ClientCall, NodeUnavailableError } from '../api/port.ts';
 import { PendingCalls } from './pending.ts';
 
 const result = { kind: 'put' } as OperationResult;
@@ -100,6 +100,17 @@ test('a write that is overdue is abandoned, so that the core does not send it ag
   write();
   pass(500);
   expect([await ends(), node.abandoned]).toEqual([['unknown', 'waits'], [1]]);
+});
+
+test('a write is wanted until its client leaves, and then holds no later one back', () => {
+  const { node, pending, write } = started();
+  const call: ClientCall = { departure: null, deadlineMs: Infinity, proposal: 0, onDeparture: null };
+  void pending.proposal(pending.next().sequence, 1000, call);
+  write();
+  expect(pending.isWanted(1)).toBe(true);
+  for (let count = 0; count < 2; count++) call.onDeparture?.(call.proposal);
+  expect([pending.isWanted(1), pending.isWanted(2), node.abandoned]).toEqual([false, true, [1]]);
+  expect(pending.next().acknowledgedBelow).toBe(2);
 });
 
 test('the oldest waiting write holds back the acknowledged sequence, whatever ends after it', () => {
