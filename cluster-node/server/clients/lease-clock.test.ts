@@ -63,6 +63,20 @@ test('time without a leader does not count', () => {
   expect(ends(clock, leases, { from: 100_000, to: 130_000 })).toEqual([[115_000, 20n]]);
 });
 
+test("another node's ages count from the look after they arrive, and only for their slots", () => {
+  const [teller, clock, leases] = [new LeaseClock(), new LeaseClock(), leasesOf(20)];
+  ends(teller, new Leases(), { from: 0, to: 750 });
+  ends(teller, leasesOf(20), { from: 1000, to: 4000 });
+  expect(teller.ages()).toEqual([[10, 3000]]);
+  leases.grant({ id: 1n, ttl: 20, renewedAt: 11 });
+  ends(clock, leases, { from: 0, to: 500 });
+  clock.hear(teller.ages());
+  expect(ends(clock, leases, { from: 750, to: 21_000 })).toEqual([
+    [17_750, 20n],
+    [20_000, 1n],
+  ]);
+});
+
 test('a restarted node learns the time used from few figures, nearly all of it and never more', () => {
   const [clock, leases, restarted, copies] = [new LeaseClock(), new Leases(), new LeaseClock(), new Leases()];
   for (let at = 1; at <= 900; at++) {

@@ -113,6 +113,18 @@ test('a write is wanted until its client leaves, and then holds no later one bac
   expect(pending.next().acknowledgedBelow).toBe(2);
 });
 
+test("a write is abandoned at its client's deadline, and waits for its result until its own", async () => {
+  const { node, pending, pass } = started();
+  const until = (deadlineMs: number) =>
+    pending.proposal(pending.next().sequence, 1000, { departure: null, deadlineMs, proposal: 0, onDeparture: null });
+  const results = [until(0), until(200)];
+  expect(node.abandoned).toEqual([1]);
+  pass(200);
+  expect(node.abandoned).toEqual([1, 2]);
+  for (const sequence of [1, 2]) pending.applied(sequence, result);
+  expect(await Promise.all(results)).toEqual([result, result]);
+});
+
 test('the oldest waiting write holds back the acknowledged sequence, whatever ends after it', () => {
   const { pending, write, read } = started();
   read();
