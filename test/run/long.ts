@@ -30,6 +30,10 @@ const groups: Readonly<Record<string, Group>> = {
     about: 'every simulation must find each of its deliberate bugs',
     scripts: SIMULATIONS.map(({ words }) => [SIMULATOR, ...words, '--controls']),
   },
+  model: {
+    about: 'an exhaustive search of a small model of the protocol; needs spin',
+    scripts: [['test/long/model/main.ts']],
+  },
   mutants: {
     about: 'small bugs planted in the safety core, which the tests should catch; see its --help',
     scripts: [['test/long/mutants/main.ts']],

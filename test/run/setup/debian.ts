@@ -12,6 +12,7 @@ const PACKAGES = {
   desktop: 'libgtk-3-0 libnss3 libasound2 libgbm1 xvfb openbox xdotool weston',
   packaging: 'rpm 7zip libnotify4 libsecret-1-0 xdg-utils',
   labHosts: 'debootstrap systemd-container nftables iproute2 python3-fusepy zstd',
+  model: 'spin gcc libc6-dev',
   clients: 'patroni postgresql python3-etcd python3-idna python3-psycopg2 python3-etcd3 haproxy',
 };
 

@@ -1,0 +1,61 @@
+/** The bounds of each search of paxos.pml, and the rules that are switched off one at a time. */
+
+export interface Bounds {
+  /** Leaders, each with a ballot of its own. */
+  readonly ballots: number;
+  readonly slots: number;
+  /** Entries that the disks lose. */
+  readonly faults?: number;
+  /** Restarts that lose the decided slot. */
+  readonly crashes?: number;
+  /** Acceptors may receive a leader's proposals in any order. */
+  readonly gaps?: true;
+  /** Messages of a deposed leader may arrive after the next election. */
+  readonly overlap?: true;
+  /** Acceptors learn decided slots from notices and from each other. */
+  readonly learning?: true;
+  /** A leader may propose a stop entry that removes a voter. */
+  readonly stops?: true;
+  /** Each leader may run 0.5.0, which knows no barriers. */
+  readonly mixed?: true;
+}
+
+export const SEARCHES = {
+  gaps: { ballots: 3, slots: 3, gaps: true },
+  long: { ballots: 3, slots: 4 },
+  leaders: { ballots: 4, slots: 3 },
+  overlap: { ballots: 3, slots: 2, gaps: true, overlap: true, crashes: 1 },
+  learning: { ballots: 3, slots: 2, overlap: true, learning: true, crashes: 1 },
+  faults: { ballots: 3, slots: 3, faults: 1 },
+  stops: { ballots: 3, slots: 3, stops: true },
+  mixed: { ballots: 3, slots: 3, stops: true, mixed: true },
+} as const satisfies Record<string, Bounds>;
+
+export type SearchName = keyof typeof SEARCHES;
+
+export interface Control {
+  readonly search: SearchName;
+  /** The property of paxos.pml that must fail. */
+  readonly breaks: 'oneValueIsChosen' | 'stopEntryEndsConfiguration' | 'stopEntryTakesEffectOnce' | 'leftoversStayOut';
+}
+
+/** By the name of the rule. Without `needsBarrier`, the model is the protocol of 0.5.0. */
+export const CONTROLS: Readonly<Record<string, Control>> = {
+  needsBarrier: { search: 'gaps', breaks: 'leftoversStayOut' },
+  isLeftover: { search: 'long', breaks: 'leftoversStayOut' },
+  mayProposeNew: { search: 'gaps', breaks: 'leftoversStayOut' },
+  barrierSurvivesRestart: { search: 'long', breaks: 'leftoversStayOut' },
+  barrierBallot: { search: 'gaps', breaks: 'oneValueIsChosen' },
+  quorums: { search: 'gaps', breaks: 'oneValueIsChosen' },
+  binding: { search: 'overlap', breaks: 'oneValueIsChosen' },
+  mayAccept: { search: 'overlap', breaks: 'oneValueIsChosen' },
+  waitsForDisk: { search: 'overlap', breaks: 'oneValueIsChosen' },
+  countsAsAccepted: { search: 'overlap', breaks: 'oneValueIsChosen' },
+  mustLearnFirst: { search: 'learning', breaks: 'oneValueIsChosen' },
+  mayAcknowledge: { search: 'learning', breaks: 'oneValueIsChosen' },
+  mustKeepLearned: { search: 'learning', breaks: 'oneValueIsChosen' },
+  noticeProves: { search: 'learning', breaks: 'oneValueIsChosen' },
+  mayHide: { search: 'faults', breaks: 'oneValueIsChosen' },
+  isLast: { search: 'stops', breaks: 'stopEntryEndsConfiguration' },
+  isSuccessor: { search: 'mixed', breaks: 'stopEntryTakesEffectOnce' },
+};
