@@ -4,6 +4,7 @@
  * fails does so on every node alike; its error is its result. A command that touches very many keys takes several steps.
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import { isConfigurationValue } from '../shared/contract/cluster/configuration.ts';
 import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
@@ -130,6 +131,9 @@ export class KeyValueMachine {
   walkSizes(): ReturnType<Store['walkSizes']> {
     return this.#store.walkSizes();
   }
+  get barrier(): Barrier | null {
+    return this.#sessions.barrier;
+  }
   /** The last slot that was executed whole; 0 at first. */
   get appliedUpTo(): Slot {
     return this.#appliedUpTo;
@@ -137,7 +141,7 @@ export class KeyValueMachine {
 
   /**
    * Executes the decided value of the next slot (`appliedUpTo + 1`). null for a no-op (0 bytes), for a configuration,
-   * and for a command that was applied before. Copies what it keeps. Throws CommandFormatError, and then the node must
+   * a barrier, and a command that was applied before. Copies what it keeps. Throws CommandFormatError, and then the node must
    * stop.
    */
   apply(slot: Slot, value: Uint8Array): Applied | null {

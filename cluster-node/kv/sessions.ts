@@ -7,6 +7,7 @@
  * end the current session. The least recently used sessions beyond a bound are forgotten instead.
  */
 import { NumberMap } from '../shared/basics/number-map.ts';
+import { type Barrier, BARRIER_ORIGIN } from '../shared/contract/cluster/barrier.ts';
 import type { RequestId } from '../shared/contract/cluster/peer.ts';
 import type { Envelope } from './command.ts';
 import { mixed } from './running-checksum.ts';
@@ -53,6 +54,12 @@ export class Sessions {
     if (request.sequence < session.floor || session.applied.has(request.sequence)) return false;
     session.applied.set(request.sequence, true);
     return true;
+  }
+
+  /** The highest barrier of the latest generation that has applied one. */
+  get barrier(): Barrier | null {
+    const session = this.#byOrigin.get(BARRIER_ORIGIN)?.latest;
+    return session === undefined ? null : { generationKey: session.boot, ballot: session.floor };
   }
 
   /** Copies all sessions: origins ascending, then the least recently used first. */

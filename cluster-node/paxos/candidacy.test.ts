@@ -56,9 +56,9 @@ describe('a candidate', () => {
       const under = (ballot: number) => [entry(1, ballot, `${ballot}`)];
       const node = candidate({ accepted: under(own) }, FIVE);
       node.promise(2, { entries: under(first) });
-      expect(node.promise(3, { entries: under(second) }).records).toEqual([
-        { kind: 'accepted', entry: entry(1, node.ballot, `${HIGH}`) },
-      ]);
+      const { records, written } = node.promise(3, { entries: under(second) });
+      expect(records[0]).toEqual({ kind: 'accepted', entry: entry(1, node.ballot, `${HIGH}`) });
+      expect(written).toEqual([`${HIGH}`, 'barrier']);
     },
   );
 
@@ -67,16 +67,16 @@ describe('a candidate', () => {
     [4, 2],
   ] as const)('fills the gaps around its own slot %i and the reported slot %i', ([own, reported]) => {
     const node = candidate({ accepted: [entry(own, LOW)] });
-    expect(node.promise(2, { entries: [entry(reported, LOW)] }).written).toEqual(['', 'v2', '', 'v4']);
+    expect(node.promise(2, { entries: [entry(reported, LOW)] }).written).toEqual(['', 'v2', '', 'v4', 'barrier']);
   });
 
   it.for([
-    [2, 1],
-    [1, 2],
-    [3, 2],
-  ] as const)('after a stop entry for configuration %i proposes %i slots', ([configId, count]) => {
+    [2, []],
+    [1, ['v2', 'barrier']],
+    [3, ['v2', 'barrier']],
+  ] as const)('after a stop entry for configuration %i proposes %j', ([configId, rest]) => {
     const reported = [entry(1, LOW, voters(3, configId)), entry(2, LOW)];
-    expect(candidate().promise(2, { entries: reported }).written).toHaveLength(count);
+    expect(candidate().promise(2, { entries: reported }).written.slice(1)).toEqual(rest);
   });
 
   it('first learns all that the most advanced reporter has decided', () => {
@@ -102,7 +102,7 @@ describe('a report in pages', () => {
     for (const slot of slots) node.promise(2, page(slot));
     expect(node.status.role).toBe('candidate');
     for (const slot of [1, 2, 1]) node.promise(2, page(slot));
-    expect(node.promise(2, page(3)).written).toEqual(['v1', 'v2', 'v3']);
+    expect(node.promise(2, page(3)).written).toEqual(['v1', 'v2', 'v3', 'barrier']);
   });
 
   it('does not count a page with a corrupt value', () => {
@@ -114,7 +114,7 @@ describe('a report in pages', () => {
   it('stays complete when an earlier page arrives again', () => {
     const node = candidate({}, FIVE);
     for (const slot of [1, 2, 3, 1]) node.promise(2, page(slot));
-    expect(node.promise(3).written).toHaveLength(3);
+    expect(node.promise(3).written).toEqual(['v1', 'v2', 'v3', 'barrier']);
   });
 
   it.for([
@@ -243,5 +243,8 @@ describe('a slot that a disk has lost', () => {
 
 it('uses its own copy of a reported entry without reading the other', () => {
   const node = candidate({ accepted: [entry(1, LOW)] });
-  expect(node.promise(2, { entries: [{ ...entry(1, LOW), value: Buffer.from('corrupt') }] }).written).toEqual(['v1']);
+  expect(node.promise(2, { entries: [{ ...entry(1, LOW), value: Buffer.from('corrupt') }] }).written).toEqual([
+    'v1',
+    'barrier',
+  ]);
 });

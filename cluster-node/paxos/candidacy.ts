@@ -187,16 +187,20 @@ export class Candidacy {
   }
 
   /**
-   * The entries to propose again: for each slot above the decided ones the binding value, or a no-op if nobody has one.
-   * A stop entry ends the list: anything accepted after it belongs to another configuration or was never chosen.
+   * The entries to propose again: for each slot above the decided ones the binding value, or a no-op if nobody has one
+   * or a barrier shows that it is a leftover. A stop entry ends the list: anything accepted after it belongs to another
+   * configuration or was never chosen.
    */
   proposals(): Entry[] {
-    const { log } = this.#parts;
+    const { log, rules } = this.#parts;
+    let { barrier } = log;
     let upTo = log.acceptedUpTo;
     for (const slot of this.#reported.keys()) upTo = Math.max(upTo, slot);
     const entries: Entry[] = [];
     for (let slot = log.decidedUpTo + 1; slot <= upTo; slot++) {
-      const { value, digest } = this.#bound(slot) ?? NO_OP;
+      const bound = this.#bound(slot);
+      const { value, digest } = bound === undefined || rules.isLeftover(bound, barrier) ? NO_OP : bound;
+      if (bound !== undefined) barrier = Math.max(barrier, rules.barrierBallot(bound));
       entries.push({ slot, ballot: this.ballot, value, digest });
       if (this.#isStop({ value })) break;
     }

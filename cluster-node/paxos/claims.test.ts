@@ -97,7 +97,8 @@ describe('a promise that tells of a slot absurdly far away', () => {
     expect(cluster.status(candidate).role).toBe('candidate');
     expect(cluster.events(candidate, 'absurdPromise')).toEqual([{ kind: 'absurdPromise', from: liar, slot: 1e7 }]);
     promise(leader, [entryAt(1, 1), entryAt(3, 1)]);
-    expect(cluster.status(candidate)).toMatchObject({ role: 'leader', undecidedSlots: 3 });
+    // Three recovered slots and the barrier.
+    expect(cluster.status(candidate)).toMatchObject({ role: 'leader', undecidedSlots: 4 });
   });
 });
 

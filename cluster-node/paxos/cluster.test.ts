@@ -21,7 +21,7 @@ describe('the core in a cluster', () => {
     cluster.give(1, { kind: 'read', request: { origin: 1, boot: 1, sequence: 2 } });
     for (const member of cluster.processes.keys()) expect(cluster.delivered(member)).toEqual(['v']);
     expect(cluster.effects.map(({ effect }) => effect)).toContainEqual(
-      expect.objectContaining({ kind: 'readReady', readSlot: 1 }),
+      expect.objectContaining({ kind: 'readReady', readSlot: 2 }),
     );
   });
 

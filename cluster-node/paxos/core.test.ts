@@ -3,6 +3,7 @@ import { digestOf } from '../shared/basics/digest.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';
 import type { PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
+import { textOf } from '../programs/simulator/under-test/lone-core.ts';
 import { PaxosCore } from './core.ts';
 import type { CoreOptions, Effect, RecoveredState } from './interface.ts';
 
@@ -197,9 +198,8 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       500,
     );
     const accept = sends(effects).find(({ message }) => message.kind === 'accept' && message.entries.length > 0);
-    const values =
-      accept?.message.kind === 'accept' ? accept.message.entries.map(({ value }) => Buffer.from(value).toString()) : [];
-    expect(values).toEqual(['higher', '', 'x']);
+    const values = accept?.message.kind === 'accept' ? accept.message.entries.map((entry) => textOf({ entry })) : [];
+    expect(values).toEqual(['higher', '', 'x', 'barrier']);
   });
 
   it('counts itself among the responses: its own value binds when its ballot is the higher one, and only then', () => {
@@ -214,7 +214,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       const effects = core.step({ kind: 'message', from: 2, message: promise(ballot, [reported]) }, 500);
       const accept = sends(effects).find(({ message }) => message.kind === 'accept' && message.entries.length > 0);
       const entries = accept?.message.kind === 'accept' ? accept.message.entries : [];
-      expect(entries.map(({ value: bytes }) => Buffer.from(bytes).toString())).toEqual([wins]);
+      expect(entries.map((entry) => textOf({ entry }))).toEqual([wins, 'barrier']);
     }
   });
 

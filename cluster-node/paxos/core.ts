@@ -68,7 +68,7 @@ export class PaxosCore {
     this.#options = options;
     const membership = new Membership(self, options.configuration, rules);
     this.#membership = membership;
-    const log = new ReplicaLog(recovered, options.memorySlots);
+    const log = new ReplicaLog(recovered, options);
     this.#log = log;
     const delays = new Delays(options.electionTimeoutMs);
     const peers = new Peers({ membership, rules, delays, heartbeatMs });
@@ -261,8 +261,8 @@ export class PaxosCore {
     this.#pulse.wake();
   }
 
-  #onSnapshotInstalled({ slot, configuration, restFrom }: Extract<Input, { kind: 'snapshotInstalled' }>): void {
-    if (!this.#learner.onSnapshotInstalled(slot)) return;
+  #onSnapshotInstalled({ slot, configuration, barrier, restFrom }: Input & { kind: 'snapshotInstalled' }): void {
+    if (!this.#learner.onSnapshotInstalled(slot, barrier)) return;
     if (configuration.configId > this.#membership.configId) this.#enter(configuration, slot);
     this.#proposer.endBySnapshot();
     this.#requests.onSkipped();

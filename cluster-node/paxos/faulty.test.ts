@@ -128,13 +128,13 @@ describe('a slot whose accepted value the disk lost', () => {
     cluster.stop(damaged);
     cluster.restart(damaged, (state) => ({
       ...state,
-      decidedUpTo: 1,
-      accepted: [3, 5].map((slot) => cluster.disk(damaged).entry(slot) as Entry),
-      faulty: [2, 4].map((slot) => ({ slot, ballot: null })),
+      decidedUpTo: 2,
+      accepted: [4, 6].map((slot) => cluster.disk(damaged).entry(slot) as Entry),
+      faulty: [3, 5].map((slot) => ({ slot, ballot: null })),
     }));
     expect(cluster.status(damaged).faultySlots).toBe(2);
     cluster.run(1000);
-    expect(cluster.status(damaged)).toMatchObject({ faultySlots: 0, decidedUpTo: 5 });
+    expect(cluster.status(damaged)).toMatchObject({ faultySlots: 0, decidedUpTo: 6 });
     expect(cluster.delivered(damaged).slice(-4)).toEqual(['v2', 'v3', 'v4', 'v5']);
   });
 });

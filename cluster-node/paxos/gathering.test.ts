@@ -5,7 +5,7 @@ import type { Input } from './interface.ts';
 function idleLeader() {
   const cluster = new DiskCluster([1, 2, 3], { maxUndecidedSlots: 3 });
   cluster.run(1000);
-  const origin = cluster.leader();
+  const origin = cluster.establish();
   /** The number of entries in each accept that leaves. */
   const step = (input: Input, isGathering: boolean) =>
     cluster.processes
@@ -36,7 +36,7 @@ test.each([
 ])('%s', (_, nearMs, bytes, batches) => {
   const cluster = new DiskCluster([1, 2, 3], { nearMs, maxBatchBytes: 1e6 });
   cluster.run(1000);
-  const leader = cluster.leader();
+  const leader = cluster.establish();
   const followers = [1, 2, 3].filter((member) => member !== leader);
   for (const member of followers) cluster.hanging.add(member);
   cluster.effects.length = 0;

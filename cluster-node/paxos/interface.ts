@@ -6,6 +6,7 @@
  * may only happen once every record with sequence ≤ n is on disk.
  */
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import type { ChangeRefusal, Configuration, ConfigurationChange } from '../shared/contract/cluster/configuration.ts';
 import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../shared/contract/cluster/peer.ts';
 
@@ -16,6 +17,12 @@ export interface CoreOptions {
   readonly self: MemberSlot;
   /** In force at the first slot that is not decided here. `self` may be a learner in it, or (once removed) not in it at all. */
   readonly configuration: Configuration;
+  /** The latest barrier among the slots that are decided here. Default: there is none. */
+  readonly barrier?: Barrier | null;
+  /** Identifies this generation in its barriers. Default: 0. */
+  readonly generationKey?: number;
+  /** The slot that this generation began with. Default: 0. */
+  readonly seedSlot?: Slot;
   readonly heartbeatMs: number;
   /** A node stops being content with its believed leader after this long without hearing from it; see `delays.ts`. */
   readonly electionTimeoutMs: number;
@@ -116,6 +123,8 @@ export type Input =
       readonly kind: 'snapshotInstalled';
       readonly slot: Slot;
       readonly configuration: Configuration;
+      /** The latest barrier that the snapshot covers. */
+      readonly barrier: Barrier | null;
       readonly restFrom?: MemberSlot;
     }
   /** A `fetchSnapshot` effect failed; the core retries, possibly with another peer. */

@@ -46,7 +46,7 @@ it.for<[string, (node: ReturnType<typeof parts>) => void]>([
   ['a chosen value never changes (slot=1', ({ log }) => log.put(entry(1, HIGH, 'other'))],
   ['slots are decided in order (slot=3', ({ log }) => log.decide(3)],
   ['a decided value is in the log (slot=2', ({ log }) => log.decide(2)],
-  ['the decided slot never decreases (slot=0', ({ log }) => log.skipTo(0)],
+  ['the decided slot never decreases (slot=0', ({ log }) => log.skipTo(0, null)],
   ['only decided slots are applied (upTo=2', ({ log }) => log.applied(2)],
   ['the configuration number only increases (next=1', ({ membership }) => membership.enter(voters(3))],
 ])('reports: %s', ([diagnosis, mistake]) => {

@@ -3,6 +3,7 @@ import { exampleMember } from '../programs/simulator/example-member.ts';
 import {
   entries,
   entry,
+  establishedLeader,
   HIGH,
   LoneCore,
   LOW,
@@ -17,25 +18,28 @@ import { Follower } from './follower.ts';
 
 describe('a leader decides a slot', () => {
   it('when a quorum has it on disk, counting itself like any other', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.propose(1);
-    expect(node.accepted(2, 1).delivered).toEqual([]);
+    expect(node.accepted(2, 3).delivered).toEqual([]);
     expect(node.sync().delivered).toEqual(['p1']);
     node.propose(2);
-    node.accepted(2, 2);
-    expect(node.accepted(3, 2).delivered).toEqual(['p2']);
+    node.accepted(2, 4);
+    expect(node.accepted(3, 4).delivered).toEqual(['p2']);
   });
 
   it('not for a copy that is only received, is of another ballot, or is at a node without a vote', () => {
     const members = [...voters(3).members, { ...exampleMember(4), role: 'learner' } as const];
-    const node = new LoneCore({ promised: MID }, { configuration: { ...voters(4), members } }).lead();
+    const node = new LoneCore(
+      { promised: MID, decidedUpTo: 1 },
+      { configuration: { ...voters(4), members } },
+    ).establish();
     node.propose(1);
     node.sync();
-    node.accepted(2, 0, { receivedUpTo: 1 });
+    node.accepted(2, 2, { receivedUpTo: 3 });
     for (const ballot of [LOW, HIGH]) node.accepted(3, 5, { ballot });
-    for (const member of [4, 9]) node.accepted(member, 1);
+    for (const member of [4, 9]) node.accepted(member, 3);
     node.run(200, [2, 3]);
-    expect(node.status).toMatchObject({ role: 'leader', decidedUpTo: 0 });
+    expect(node.status).toMatchObject({ role: 'leader', decidedUpTo: 2 });
   });
 
   it('not for its own copy from an earlier ballot', () => {
@@ -55,17 +59,17 @@ describe('a leader decides a slot', () => {
   });
 
   it('and tells all followers at once if nothing else is undecided, without needing a tick', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.propose(1);
     node.sync();
     expect(node.core.restsUntilMs).toBe(node.nowMs + 10);
-    expect(node.accepted(2, 1).sent('accept')).toMatchObject([2, 3].map((to) => ({ to, entries: [], decidedUpTo: 1 })));
+    expect(node.accepted(2, 3).sent('accept')).toMatchObject([2, 3].map((to) => ({ to, entries: [], decidedUpTo: 3 })));
     expect(node.core.restsUntilMs).toBe(node.nowMs + 50);
     expect(node.run(10).sent('accept')).toEqual([]);
   });
 
   it('but tells a follower without local readers at the next tick, unless its request waits or it reconnects', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     const notified = (slot: number) => {
       node.sync();
       return node
@@ -75,28 +79,28 @@ describe('a leader decides a slot', () => {
     };
     node.give({ kind: 'localReaders', member: 3, hasLocalReaders: false });
     node.propose(1);
-    expect(notified(1)).toEqual([2]);
+    expect(notified(3)).toEqual([2]);
     expect(node.core.restsUntilMs).toBe(node.nowMs + 10);
-    expect(node.run(10).sent('accept', 3)).toMatchObject([{ decidedUpTo: 1 }]);
+    expect(node.run(10).sent('accept', 3)).toMatchObject([{ decidedUpTo: 3 }]);
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
-    expect(notified(2)).toEqual([2, 3]);
+    expect(notified(4)).toEqual([2, 3]);
     node.give({ kind: 'link', member: 3, up: true });
     node.propose(2);
-    expect(notified(3)).toEqual([2, 3]);
+    expect(notified(5)).toEqual([2, 3]);
   });
 
   it('and otherwise tells the origin at once, the others with the next tick', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
     node.sync();
     node.propose(1);
-    expect(node.accepted(2, 1).sent('accept')).toMatchObject([{ to: 3, entries: [], decidedUpTo: 1 }]);
+    expect(node.accepted(2, 3).sent('accept')).toMatchObject([{ to: 3, entries: [], decidedUpTo: 3 }]);
     expect(node.core.restsUntilMs).toBe(-Infinity);
     expect([node.run(10), node.run(10)].map((effects) => effects.sent('accept').length)).toEqual([2, 0]);
     expect(node.core.restsUntilMs).toBeLessThan(node.nowMs);
     node.sync();
     node.propose(2);
-    expect(node.accepted(2, 2).sent('accept')).toEqual([]);
+    expect(node.accepted(2, 4).sent('accept')).toEqual([]);
   });
 });
 
@@ -105,8 +109,11 @@ describe('batches', () => {
     const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxBatchBytes: 4 }).lead();
     for (const sequence of [1, 2, 3]) expect(node.propose(sequence).written).toEqual([]);
     node.propose(4, 'oversized');
-    expect(node.status.undecidedSlots).toBe(9);
-    expect(range(1, 6).map(() => node.sync().written.join())).toEqual(['v3,v4', 'v5', 'p1,p2', 'p3', 'oversized', '']);
+    expect(node.status.undecidedSlots).toBe(10);
+    const batches = (syncs: number) => range(1, syncs).map(() => node.sync().written.join());
+    expect(batches(4)).toEqual(['v3,v4', 'v5', 'barrier', '']);
+    expect(node.accepted(2, 6).written).toEqual(['p1', 'p2']);
+    expect(batches(3)).toEqual(['p3', 'oversized', '']);
   });
 
   it('of recovered entries stay within the limit of undecided slots', () => {
@@ -116,30 +123,34 @@ describe('batches', () => {
   });
 
   it('hold at most 2048 slots, and are sent as each follower makes room', () => {
-    const node = new LoneCore({}, { maxUndecidedSlots: 4096 }).lead();
+    const node = establishedLeader({ maxUndecidedSlots: 4096 });
     for (const sequence of range(1, 2050)) node.propose(sequence, String(sequence).padStart(18));
     const effects = node.sync();
     expect(effects.written).toHaveLength(2048);
     // The window of 16 KiB holds the first message and 325 entries of 50 bytes.
-    expect(effects.sent('accept', 2).flatMap((accept) => slotsOf(accept.entries))).toEqual(range(2, 326));
-    expect(node.accepted(2, 326).sent('accept', 2)[0]?.entries[0]?.slot).toBe(327);
+    expect(effects.sent('accept', 2).flatMap((accept) => slotsOf(accept.entries))).toEqual(range(4, 328));
+    expect(node.accepted(2, 328).sent('accept', 2)[0]?.entries[0]?.slot).toBe(329);
   });
 
   it('are sent again from the durable slot, only to followers that are heard and lack them', () => {
-    const node = new LoneCore({}, { configuration: voters(5) }).lead();
+    const node = establishedLeader({ configuration: voters(5) });
     node.run(500, [2, 3]);
     expect(node.propose(1).sent('accept')).toMatchObject([{ to: 2 }, { to: 3 }]);
-    node.accepted(2, 1);
-    node.accepted(3, 0, { receivedUpTo: 1 });
+    node.accepted(2, 3);
+    node.accepted(3, 2, { receivedUpTo: 3 });
     expect(node.run(90, [2, 3]).sent('accept')).toEqual([]);
-    expect(node.run(100, [2, 3]).sent('accept')).toMatchObject([{ to: 3, entries: [{ slot: 1 }], decidedUpTo: 0 }]);
+    expect(node.run(100, [2, 3]).sent('accept')).toMatchObject([{ to: 3, entries: [{ slot: 3 }], decidedUpTo: 2 }]);
   });
 
   it('are replaced by a notice for a follower that lacks only decided slots, or the promise', () => {
     const node = new LoneCore({ decidedUpTo: 3 }).campaign();
-    const notice = { to: 3, entries: [], decidedUpTo: 3 };
-    expect(node.promise(2).sent('accept', 3)).toMatchObject([notice]);
-    node.accepted(2, 3);
+    expect(node.promise(2).sent('accept', 3)).toMatchObject([
+      { entries: [{ slot: 4 }] },
+      { entries: [], decidedUpTo: 3 },
+    ]);
+    node.sync();
+    node.accepted(2, 4);
+    const notice = { to: 3, entries: [], decidedUpTo: 4 };
     expect(node.run(100).sent('accept')).toMatchObject([notice]);
     expect(node.reply(3, { promised: 0 }).sent('accept')).toMatchObject([notice]);
   });

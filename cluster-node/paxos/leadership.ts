@@ -23,6 +23,7 @@ import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
 import { Reservations } from './reservations.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_BYTES } from './send-window.ts';
+import { Takeover } from './takeover.ts';
 import { isFull } from './undecided-limits.ts';
 
 /** Maximum number of slots in one accept, whatever their size. */
@@ -56,13 +57,7 @@ export class Leadership {
   readonly ballot: Ballot;
   /** The configuration that this leadership belongs to; its quorums apply until that configuration ends. */
   readonly configId: number;
-  /** Phase 1 found accepted values up to here; earlier leaders may have answered clients for any of them. */
-  readonly recoveredUpTo: Slot;
-  /**
-   * What phase 1 found ends with a stop entry. The next configuration may have decided more after it, under a lower
-   * ballot, which this leader does not take over: so it cannot tell what a read must see.
-   */
-  readonly tookOverStop: boolean;
+  readonly takeover: Takeover;
   /** While a transfer is under way nothing new is proposed. */
   isPaused = false;
   #proposedUpTo: Slot;
@@ -75,8 +70,6 @@ export class Leadership {
   #batchSentAtMs = Number.NEGATIVE_INFINITY;
   /** Followers have not been told of the latest decision yet. */
   #owesNotice = false;
-  /** Entries found in phase 1 and not yet proposed again. They go before any queued proposal. */
-  #recovered: readonly Entry[];
   #gathered: Proposal[] = [];
   /**
    * Digests of undecided values that others may send again: those recovered in phase 1, and those that were forwarded.
@@ -93,21 +86,18 @@ export class Leadership {
     this.configId = parts.membership.configId;
     this.#quorums = parts.membership.quorums;
     this.#proposedUpTo = parts.log.decidedUpTo;
-    this.recoveredUpTo = parts.log.decidedUpTo + recovered.length;
+    this.takeover = new Takeover(parts, ballot, recovered);
     for (const { member } of parts.peers.all)
       this.#followers.set(member, new Follower(parts.options, parts.log.decidedUpTo, parts.out.nowMs));
-    const last = recovered.at(-1);
-    this.tookOverStop = last !== undefined && parts.membership.successorIn(last.value) !== null;
-    this.#hasStop = this.#isStopped = this.tookOverStop;
+    this.#hasStop = this.#isStopped = this.takeover.endsWithStop;
     parts.acceptor.accept(ballot, []);
-    this.#recovered = recovered;
     for (const { digest } of recovered) this.#known.set(digest, true);
     this.flush();
   }
 
   /** The number of slots that are queued or proposed but not decided. */
   get undecidedSlots(): number {
-    return this.#underWaySlots + this.#recovered.length + this.#gathered.length;
+    return this.#underWaySlots + this.takeover.unproposedSlots + this.#gathered.length;
   }
 
   get #underWaySlots(): number {
@@ -126,7 +116,7 @@ export class Leadership {
     if (isForwarded) this.#known.set(digest, true);
     this.#gather({ value, digest, isStop: false });
     const follower = this.#followers.get(origin);
-    if (follower !== undefined) follower.awaitsUpTo = this.#proposedUpTo + this.#gathered.length;
+    if (follower !== undefined) follower.awaitsUpTo = this.#parts.log.decidedUpTo + this.undecidedSlots;
     this.flush();
     return true;
   }
@@ -177,7 +167,7 @@ export class Leadership {
   /** Proposes the next batch, unless the previous one is still on its way or more is about to come. Returns whether anything was sent. */
   flush(): boolean {
     if (this.isPaused || this.#parts.out.isGathering || this.#isBatchUnderWay()) return false;
-    const entries = this.#recovered.length > 0 ? this.#takeRecovered() : this.#takeBatch();
+    const entries = this.takeover.unproposedSlots > 0 ? this.#takeRecovered() : this.#takeBatch();
     if (entries.length === 0) return false;
     this.#sendBatch(entries);
     return true;
@@ -188,7 +178,8 @@ export class Leadership {
    * the quorum has forgotten them. After a stop entry, the next configuration may have decided them.
    */
   isOvertaken({ ballot, receivedUpTo }: Accepted): boolean {
-    return ballot === this.ballot && !this.#hasStop && receivedUpTo > Math.max(this.#proposedUpTo, this.recoveredUpTo);
+    const knownUpTo = Math.max(this.#proposedUpTo, this.takeover.recoveredUpTo);
+    return ballot === this.ballot && !this.#hasStop && receivedUpTo > knownUpTo;
   }
 
   onAccepted(from: MemberSlot, message: Accepted): void {
@@ -285,6 +276,7 @@ export class Leadership {
   }
 
   #gather(proposal: Proposal): void {
+    this.takeover.queueBarrier();
     this.#gathered.push(proposal);
     this.#gatheredBytes += proposal.value.length;
   }
@@ -309,23 +301,12 @@ export class Leadership {
    * once.
    */
   #takeRecovered(): readonly Entry[] {
-    const { options } = this.#parts;
-    const maxSlots = Math.min(MAX_BATCH_SLOTS, options.maxUndecidedSlots - this.#underWaySlots);
-    let bytes = 0;
-    let count = 0;
-    for (const { value } of this.#recovered) {
-      bytes += value.length;
-      if (count >= maxSlots || (count > 0 && bytes > options.maxBatchBytes)) break;
-      count += 1;
-    }
-    const entries = this.#recovered.slice(0, count);
-    this.#recovered = this.#recovered.slice(count);
-    return entries;
+    return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#underWaySlots));
   }
 
   #takeBatch(): Entry[] {
     const entries: Entry[] = [];
-    if (this.#gathered.length === 0) return entries;
+    if (this.#gathered.length === 0 || !this.takeover.allowsNewValues) return entries;
     let bytes = 0;
     if (this.#gathered[0] === RESERVED && !this.#isStopped && this.#parts.log.appliedUpTo === this.#proposedUpTo)
       this.reservations.offer(this.#proposedUpTo + 1);

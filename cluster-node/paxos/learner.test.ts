@@ -162,7 +162,7 @@ describe('a snapshot', () => {
   it('brings its configuration into force before the entries after it are decided', () => {
     const node = new LoneCore();
     node.accept(LOW, [entry(6, LOW, voters(5, 3)), entry(7, LOW)], 6);
-    node.give({ kind: 'snapshotInstalled', slot: 5, configuration: voters(4, 2) });
+    node.give({ kind: 'snapshotInstalled', barrier: null, slot: 5, configuration: voters(4, 2) });
     expect(node.status).toMatchObject({ configuration: voters(5, 3), appliedUpTo: 5, decidedUpTo: 6, acceptedUpTo: 7 });
   });
 });

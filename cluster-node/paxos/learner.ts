@@ -7,6 +7,7 @@
  */
 import { violated } from '../shared/basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import type { Barrier } from '../shared/contract/cluster/barrier.ts';
 import type { CatchUpEntries, Entry } from '../shared/contract/cluster/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { AnswerSizes } from './answer-sizes.ts';
@@ -167,12 +168,12 @@ export class Learner {
   }
 
   /** A snapshot brought the state machine to this slot. Returns whether that is beyond the decided slots here. */
-  onSnapshotInstalled(slot: Slot): boolean {
+  onSnapshotInstalled(slot: Slot, barrier: Barrier | null): boolean {
     const { log, rules } = this.#parts;
     this.#fetch = null;
     this.#failedFrom = 0;
     if (!rules.mayInstall(slot, log.decidedUpTo)) return false;
-    log.skipTo(slot);
+    log.skipTo(slot, barrier);
     this.#asked = null;
     return true;
   }

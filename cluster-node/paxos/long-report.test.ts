@@ -4,7 +4,8 @@ import { MORE_ON_REQUEST, type PromiseMessage } from '../shared/contract/cluster
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
-const VALUES = 90;
+/** The first one holds the barrier. */
+const SLOTS = 90;
 const VALUE = 'x'.repeat(99);
 
 /** All three accepted everything, and nobody decided anything: the leader never heard of it. Then it is gone. */
@@ -13,7 +14,7 @@ function backlog(): { cluster: DiskCluster; gone: number; others: [number, numbe
   cluster.run(1000);
   const gone = cluster.leader();
   const others = [1, 2, 3].filter((member) => member !== gone) as [number, number];
-  for (let sequence = 1; sequence <= VALUES; sequence++) cluster.propose(gone, `${sequence}${VALUE}`, sequence);
+  for (let sequence = 1; sequence < SLOTS; sequence++) cluster.propose(gone, `${sequence}${VALUE}`, sequence);
   for (const member of [1, 2, 3]) {
     cluster.stop(member);
     cluster.disk(member).decidedUpTo = 0;
@@ -41,12 +42,12 @@ describe('a long report', () => {
     for (const member of others) cluster.restart(member);
     cluster.run(2 * ELECTION_TIMEOUT_MS);
     const leader = cluster.leader();
-    expect(cluster.status(leader).decidedUpTo).toBe(VALUES);
+    expect(cluster.status(leader).decidedUpTo).toBe(SLOTS);
     const at = others[0] === leader ? 1 : 0;
     const pages = reports(cluster, others[at]).slice(before[at]);
     expect(pages.length).toBeGreaterThan(5);
     const slots = pages.flatMap(({ entries }) => entries.map(({ slot }) => slot));
-    expect(slots).toEqual(Array.from({ length: VALUES }, (_, index) => index + 1));
+    expect(slots).toEqual(Array.from({ length: SLOTS }, (_, index) => index + 1));
   });
 
   it('is not asked for page by page where the acceptor sends all of it at once, as version 0.1.0 does', () => {
@@ -54,9 +55,9 @@ describe('a long report', () => {
     const asked = cluster.messagesOf(candidate, 'prepare').length;
     const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
     const PAGE = 30;
-    for (let page = 0; page * PAGE < VALUES; page++) {
+    for (let page = 0; page * PAGE < SLOTS; page++) {
       const entries = accepted.slice(page * PAGE, (page + 1) * PAGE);
-      const last = (page + 1) * PAGE >= VALUES;
+      const last = (page + 1) * PAGE >= SLOTS;
       const part = { fromSlot: page * PAGE + 1, page, last, entries, faulty: [], decidedUpTo: 0 };
       cluster.give(candidate, { kind: 'message', from: acceptor, message: { kind: 'promise', ballot, ...part } });
     }
@@ -81,14 +82,14 @@ describe('a long report', () => {
       fromSlot = (pages.at(-1)?.entries.at(-1)?.slot ?? 0) + 1;
       cluster.run(HEARTBEAT_MS);
     }
-    expect(fromSlot).toBe(VALUES + 1);
+    expect(fromSlot).toBe(SLOTS + 1);
     expect(rounds).toBeLessThan(10);
   });
 
   it('is not discarded by its candidate when nothing arrives for two election timeouts near its end', () => {
     const { cluster, candidate, acceptor, ballot } = campaign();
     const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
-    const PAGE = VALUES / 3;
+    const PAGE = SLOTS / 3;
     for (const [at, timeouts] of [0.8, 0.8, 2].entries()) {
       cluster.run(timeouts * ELECTION_TIMEOUT_MS);
       const entries = accepted.slice(at * PAGE, (at + 1) * PAGE);

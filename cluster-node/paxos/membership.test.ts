@@ -8,11 +8,11 @@ import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../programs/simulato
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;
 
-/** Three members and one of them leading. */
+/** Three members and one of them leading, with slots 1 and 2 decided. */
 function led(members: readonly number[] = [1, 2, 3]): { cluster: DiskCluster; leader: number; others: number[] } {
   const cluster = new DiskCluster(members);
   cluster.run(1000);
-  const leader = cluster.leaders()[0] as number;
+  const leader = cluster.establish();
   return { cluster, leader, others: members.filter((member) => member !== leader) };
 }
 
@@ -40,7 +40,7 @@ describe('a stop entry', () => {
     for (const member of [1, 2, 3]) {
       expect(cluster.delivered(member)).toEqual(['before', 'after']);
       expect(cluster.events(member, 'configurationChanged')).toMatchObject([
-        { slot: 2, configuration: { configId: 2 } },
+        { slot: 4, configuration: { configId: 2 } },
       ]);
     }
   });
@@ -55,7 +55,7 @@ describe('a stop entry', () => {
     cluster.cut.clear();
     cluster.run(500);
     expect(cluster.delivered(leader)).toEqual(['early 1', 'early 2', 'early 3', 'late 4', 'late 5', 'late 6']);
-    expect(cluster.events(leader, 'configurationChanged')[0]?.slot).toBe(4);
+    expect(cluster.events(leader, 'configurationChanged')[0]?.slot).toBe(6);
     expectLevel(cluster, [1, 2, 3]);
   });
 
@@ -93,15 +93,16 @@ describe('a stop entry', () => {
     const value = encodeConfiguration({ ...cluster.status(leader).configuration, configId: 2 });
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
     cluster.run(HEARTBEAT_MS);
-    // Accepted under a lower ballot by a leader that never got it chosen.
-    const stale = { slot: 3, ballot: 1025, value, digest: digestOf(value) };
+    // Its ballot is not below the barrier's, or it would become a no-op and never be decided.
+    const stale = { slot: 5, ballot: cluster.status(leader).leaderBallot, value, digest: digestOf(value) };
     for (const member of [1, 2, 3]) cluster.stop(member);
     for (const member of [1, 2, 3])
       cluster.restart(member, (state) => ({ ...state, accepted: [...state.accepted, stale] }));
     cluster.run(4 * ELECTION_TIMEOUT_MS);
     for (const member of [1, 2, 3]) {
       const { decidedUpTo, configuration } = cluster.status(member);
-      expect(decidedUpTo).toBe(3);
+      expect(decidedUpTo).toBe(6);
+      expect(cluster.disk(member).entry(5)?.value).toEqual(value);
       expect(configuration.members).toHaveLength(4);
     }
   });
@@ -113,7 +114,7 @@ describe('a stop entry', () => {
     expect(() => cluster.give(leader, { kind: 'propose', request, value })).toThrow(RangeError);
     cluster.give(leader, { kind: 'message', from: 2, message: { kind: 'forward', request, value, hops: 0 } });
     cluster.run(200);
-    expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 0, configuration: { configId: 1 } });
+    expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 2, configuration: { configId: 1 } });
   });
 });
 

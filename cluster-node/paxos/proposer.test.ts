@@ -3,6 +3,7 @@ import { ballotOf } from '../shared/contract/cluster/ballot.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
 import {
   entry,
+  establishedLeader,
   HEALTHY,
   heartbeat,
   HIGH,
@@ -51,9 +52,9 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
 
   it('starts over only after a snapshot that skips slots', () => {
     const node = new LoneCore({ decidedUpTo: 4 })[begin]();
-    node.give({ kind: 'snapshotInstalled', slot: 4, configuration: voters(3) });
+    node.give({ kind: 'snapshotInstalled', barrier: null, slot: 4, configuration: voters(3) });
     expect(node.status.role).not.toBe('follower');
-    node.give({ kind: 'snapshotInstalled', slot: 5, configuration: voters(3) });
+    node.give({ kind: 'snapshotInstalled', barrier: null, slot: 5, configuration: voters(3) });
     expect(node.status.role).toBe('follower');
   });
 
@@ -128,7 +129,10 @@ describe('a change of members', () => {
   });
 
   it.for(['proposed', 'taken over'])('that is %s is the last proposal of its ballot', (how) => {
-    const node = new LoneCore({ accepted: how === 'proposed' ? [] : [entry(1, LOW, voters(3, 2))] }).lead();
+    const node =
+      how === 'proposed'
+        ? establishedLeader()
+        : new LoneCore({ decidedUpTo: 2, accepted: [entry(3, LOW, voters(3, 2))] }).lead();
     node.give(ADD);
     node.sync();
     expect(node.propose(1).written).toEqual([]);
@@ -136,14 +140,14 @@ describe('a change of members', () => {
     const effects = node.accepted(2, 5);
     expect(effects).toMatchObject({
       written: [],
-      events: [{ kind: 'configurationChanged', slot: 1 }, { kind: 'steppedDown' }, { kind: 'electionStarted' }],
+      events: [{ kind: 'configurationChanged', slot: 3 }, { kind: 'steppedDown' }, { kind: 'electionStarted' }],
     });
-    expect(effects.sent('accept')).toMatchObject([{ decidedUpTo: 1 }, { decidedUpTo: 1 }]);
+    expect(effects.sent('accept')).toMatchObject([{ decidedUpTo: 3 }, { decidedUpTo: 3 }]);
     expect(effects.sent('heartbeat')).toEqual([]);
   });
 
   it('has an unknown outcome when leadership is lost, which is reported once', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.give(ADD);
     expect(node.prepare(MID).events).toMatchObject([{ reason: 'higherBallot' }, { refusal: 'leadershipLost' }]);
     expect(node.lead().prepare(HIGH).events).toHaveLength(1);
@@ -168,12 +172,12 @@ describe('a transfer', () => {
   ] as const)(
     'to a target with %i of 1 slots is repeated %i times, and then writes resume',
     ([upTo, repeats, what]) => {
-      const node = new LoneCore().lead();
+      const node = establishedLeader();
       node.propose(1);
       node.sync();
       node.give({ kind: 'transfer', target: 2 });
       node.propose(2);
-      expect(node.accepted(2, upTo).sent('transferLeadership')).toHaveLength(upTo);
+      expect(node.accepted(2, 2 + upTo).sent('transferLeadership')).toHaveLength(upTo);
       expect(node.run(490, [2]).sent('transferLeadership')).toHaveLength(repeats);
       node.nowMs += 10;
       expect(node.give({ kind: 'tick' })).toMatchObject({

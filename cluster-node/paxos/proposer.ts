@@ -87,6 +87,7 @@ export class Proposer {
   /** Once a heartbeat interval. */
   onRound(): void {
     this.#candidacy?.sendPrepares();
+    this.leadership?.takeover.queueIdleBarrier();
     this.leadership?.resend();
     this.#considerHandOver();
   }
@@ -194,7 +195,7 @@ export class Proposer {
     }
     if (this.#transfer !== null) return refuse('busy', 'leadership is being transferred');
     if (leadership.isStopping) return refuse('busy', 'another change is in progress');
-    if (log.decidedUpTo < leadership.recoveredUpTo)
+    if (log.decidedUpTo < leadership.takeover.recoveredUpTo)
       return refuse('busy', 'this leader has not yet decided the slots left by earlier leaders: try again in a moment');
     const plan = planChange(membership.configuration, change, {
       leader: options.self,
@@ -219,8 +220,8 @@ export class Proposer {
 
   registerRead(request: RequestId, replyTo: MemberSlot): boolean {
     const { rules, log, confirmation } = this.#parts;
-    if (this.leadership === null || !rules.mayAnswerReads(this.leadership.tookOverStop)) return false;
-    const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.recoveredUpTo);
+    if (this.leadership === null || !rules.mayAnswerReads(this.leadership.takeover.endsWithStop)) return false;
+    const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.takeover.upTo);
     confirmation.add(request, replyTo, readSlot);
     return true;
   }
@@ -236,7 +237,7 @@ export class Proposer {
 
   #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured'): void {
     const { out, log, rules, membership, election, acceptor, options } = this.#parts;
-    const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised), options.self);
+    const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised, log.barrier), options.self);
     if (ballotMemberSlot(ballot) !== options.self) violated('a node campaigns only with its own ballots', { ballot });
     acceptor.raise(ballot);
     election.sawBallot(ballot);
@@ -311,7 +312,7 @@ export class Proposer {
     const { leadership } = this;
     if (leadership === null) return;
     // Otherwise two rivals could each lead for a moment and decide nothing, and neither would ever back off.
-    if (log.decidedUpTo >= leadership.recoveredUpTo) election.succeeded();
+    if (log.decidedUpTo >= leadership.takeover.upTo) election.succeeded();
     this.leadership = null;
     const isHandedOver = this.#transfer !== null && reason === 'higherBallot';
     this.#transfer = null;

@@ -9,7 +9,7 @@ import { PAXOS_RULES } from './rules.ts';
 const HASTY = { ...PAXOS_RULES, readSlot: (decidedUpTo: number) => decidedUpTo };
 
 test.each([
-  ['no read before that is decided: more may be, after it, than it proposes', PAXOS_RULES, [], [2]],
+  ['no read before that is decided: more may be, after it, than it proposes', PAXOS_RULES, [], [3]],
   ['no read before that even if reads do not wait for recovered slots', HASTY, [], [1]],
   ['too early without the rule', { ...HASTY, mayAnswerReads: () => true }, [0], []],
 ])('a leader that took over a stop entry answers %s', (_, rules, atOnce, later) => {

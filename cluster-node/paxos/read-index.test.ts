@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   entries,
+  establishedLeader,
   heartbeat,
   HIGH,
   LoneCore,
@@ -18,11 +19,11 @@ const LEADING = { believedLeader: 2, leaderBallot: LOW };
 
 describe('a read at the leader', () => {
   it('waits for a round that began after it, which later reads share', () => {
-    const node = new LoneCore({ decidedUpTo: 4 }).lead();
+    const node = new LoneCore({ decidedUpTo: 4 }).establish();
     node.reply(2);
     const effects = [1, 2, 3].map((sequence) => read(node, sequence));
     expect(effects.map(({ all }) => all.length)).toEqual([2, 0, 0]);
-    expect(node.reply(2).of('readReady')).toMatchObject([{ request: requestId(1), readSlot: 4 }]);
+    expect(node.reply(2).of('readReady')).toMatchObject([{ request: requestId(1), readSlot: 5 }]);
     expect(node.reply(2).of('readReady')).toHaveLength(2);
     expect(node.status.pendingRequests).toBe(0);
   });
@@ -54,14 +55,16 @@ describe('a read at the leader', () => {
     node.sync();
     expect(node.accepted(2, 5).of('readReady')).toEqual([]);
     node.sync();
-    expect(node.accepted(2, 6).of('readReady')).toMatchObject([{ readSlot: 6 }]);
+    expect(node.accepted(2, 6).of('readReady')).toEqual([]);
+    node.sync();
+    expect(node.accepted(2, 7).of('readReady')).toMatchObject([{ readSlot: 7 }]);
   });
 
   it('sees what is decided and not yet applied, at once if the leader is alone', () => {
-    const node = new LoneCore({}, { configuration: voters(1) }).lead();
+    const node = establishedLeader({ configuration: voters(1) });
     node.propose(1);
     node.sync();
-    expect(read(node, 2).of('readReady')).toMatchObject([{ readSlot: 1 }]);
+    expect(read(node, 2).of('readReady')).toMatchObject([{ readSlot: 3 }]);
   });
 
   it('fails when leadership is lost, and is not confirmed under a later ballot', () => {

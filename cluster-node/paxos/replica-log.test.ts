@@ -50,10 +50,10 @@ describe('the log in memory', () => {
     const faulty = range(2, 4).map((slot) => ({ slot, ballot: MID }));
     const log = new ReplicaLog({ ...EMPTY, accepted: entries(1, 5, LOW), faulty });
     log.decide(1);
-    log.skipTo(3);
+    log.skipTo(3, null);
     expect([slotsIn(log), slotsOf(log.faulty())]).toEqual([[4, 5], [4]]);
     expect(log).toMatchObject({ decidedUpTo: 3, appliedUpTo: 3, startSlot: 4, acceptedUpTo: 5, undecidedBytes: 4 });
-    log.skipTo(9);
+    log.skipTo(9, null);
     expect(log.acceptedUpTo).toBe(9);
   });
 
@@ -69,7 +69,7 @@ describe('the log in memory', () => {
   });
 
   it('evicts only applied entries beyond its window', () => {
-    const log = new ReplicaLog({ ...EMPTY, accepted: entries(1, 6, LOW) }, 2);
+    const log = new ReplicaLog({ ...EMPTY, accepted: entries(1, 6, LOW) }, { memorySlots: 2 });
     for (const slot of range(1, 5)) log.decide(slot);
     log.applied(1);
     expect(slotsIn(log)).toEqual(range(2, 6));
@@ -81,7 +81,7 @@ describe('the log in memory', () => {
   it('keeps 16 MiB, and more only while it is not applied', () => {
     const value = new Uint8Array(8 * 1024 * 1024);
     const log = new ReplicaLog({ ...EMPTY, accepted: entries(1, 6, LOW).map((one) => ({ ...one, value })) });
-    log.skipTo(1);
+    log.skipTo(1, null);
     for (const slot of range(2, 6)) log.decide(slot);
     log.applied(2);
     expect(slotsIn(log)).toEqual(range(3, 6));

@@ -7,14 +7,17 @@
 import { violated } from '../shared/basics/invariant.ts';
 import { NumberMap } from '../shared/basics/number-map.ts';
 import type { Ballot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { type Barrier, decodeBarrier } from '../shared/contract/cluster/barrier.ts';
 import type { Entry, FaultySlot } from '../shared/contract/cluster/peer.ts';
-import type { RecoveredState } from './interface.ts';
+import type { CoreOptions, RecoveredState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;
 const WINDOW_BYTES = 16 * 1024 * 1024;
 /** What an entry costs in a page besides its value, so that pages of no-ops end too. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 const NOTHING: RecoveredState = { promised: 0, decidedUpTo: 0, accepted: [], faulty: [] };
+
+type LogOptions = Pick<CoreOptions, 'memorySlots' | 'generationKey' | 'barrier'>;
 
 export class ReplicaLog {
   /** Everything up to and including this slot is known to be chosen, with its value. */
@@ -25,6 +28,9 @@ export class ReplicaLog {
   acceptedUpTo: Slot;
   /** Decided entries below this slot have left memory. */
   startSlot: Slot;
+  /** The highest ballot of this generation's decided barriers; 0: there is none. */
+  barrier: Ballot = 0;
+  readonly #generationKey: number;
   #entries = new NumberMap<Entry>();
   /** Undecided slots in which something was accepted that the disk lost, with a ballot that is not below the lost one's. */
   #lost = new Map<Slot, Ballot>();
@@ -33,9 +39,11 @@ export class ReplicaLog {
   #bytes = 0;
   #windowSlots: number;
 
-  constructor(recovered: RecoveredState | null, windowSlots = DEFAULT_WINDOW_SLOTS) {
+  constructor(recovered: RecoveredState | null, options: LogOptions = {}) {
     const { promised, decidedUpTo, accepted, faulty } = recovered ?? NOTHING;
-    this.#windowSlots = windowSlots;
+    this.#windowSlots = options.memorySlots ?? DEFAULT_WINDOW_SLOTS;
+    this.#generationKey = options.generationKey ?? 0;
+    this.#noteBarrier(options.barrier ?? null);
     this.decidedUpTo = decidedUpTo;
     this.appliedUpTo = decidedUpTo;
     this.acceptedUpTo = decidedUpTo;
@@ -91,12 +99,13 @@ export class ReplicaLog {
     if (entry === undefined) violated('a decided value is in the log', { slot });
     this.decidedUpTo = slot;
     this.undecidedBytes -= entry?.value.length ?? 0;
+    if (entry !== undefined) this.#noteBarrier(decodeBarrier(entry.value));
     this.#lost.delete(slot);
     if (slot > this.acceptedUpTo) this.acceptedUpTo = slot;
   }
 
   /** Everything up to `slot` is decided and applied, as a snapshot says, and its entries are not here; later ones stay. */
-  skipTo(slot: Slot): void {
+  skipTo(slot: Slot, barrier: Barrier | null): void {
     const { decidedUpTo } = this;
     if (slot < decidedUpTo) violated('the decided slot never decreases', { slot, decidedUpTo });
     for (const entry of this.#entries.values()) {
@@ -110,6 +119,7 @@ export class ReplicaLog {
     this.appliedUpTo = slot;
     this.acceptedUpTo = Math.max(this.acceptedUpTo, slot);
     this.startSlot = slot + 1;
+    this.#noteBarrier(barrier);
   }
 
   /** Entries of [fromSlot, upToSlot] that exist, ascending, up to `maxBytes`; at least one if any. */
@@ -137,6 +147,10 @@ export class ReplicaLog {
       this.#entries.delete(this.startSlot);
       this.startSlot += 1;
     }
+  }
+
+  #noteBarrier(barrier: Barrier | null): void {
+    if (barrier?.generationKey === this.#generationKey) this.barrier = Math.max(this.barrier, barrier.ballot);
   }
 
   #isOverWindow(): boolean {

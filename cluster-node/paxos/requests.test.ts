@@ -1,8 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { entry, HIGH, LoneCore, LOW, range, requestId, voters } from '../programs/simulator/under-test/lone-core.ts';
+import { encodeBarrier } from '../shared/contract/cluster/barrier.ts';
+import {
+  entry,
+  establishedLeader,
+  HIGH,
+  LoneCore,
+  LOW,
+  range,
+  requestId,
+  voters,
+} from '../programs/simulator/under-test/lone-core.ts';
 
 const LEADING = { believedLeader: 2, leaderBallot: LOW };
 const value = Buffer.from('x');
+const BARRIER_BYTES = encodeBarrier({ generationKey: 0, ballot: LOW }).length;
 
 function follower(options = {}) {
   const node = new LoneCore({}, options);
@@ -44,7 +55,7 @@ describe.for([
 
 describe('a write', () => {
   it('is never refused once it may have reached a leader', () => {
-    for (const node of [follower(), new LoneCore().lead()]) {
+    for (const node of [follower(), establishedLeader()]) {
       node.propose(1);
       expect(node.hear(2, { kind: 'forwardRefused', request: requestId(1), reason: 'busy' }).all).toEqual([]);
       expect(node.run(3000).of('refuse')).toEqual([]);
@@ -71,8 +82,8 @@ describe('a write', () => {
   });
 
   it('is proposed once by a leader, which relays it after it is deposed', () => {
-    const node = new LoneCore().lead();
-    node.propose(1);
+    const node = establishedLeader();
+    expect(node.propose(1).written).toEqual(['p1']);
     node.sync();
     expect(node.run(1100, [3]).written).toEqual([]);
     node.prepare(HIGH);
@@ -118,7 +129,7 @@ describe('a write', () => {
     expect(node.run(50).sent('forward')).toMatchObject([{ request: requestId(4) }]);
   });
 
-  it.for([{ maxUndecidedSlots: 2 }, { maxUndecidedBytes: 4 }])(
+  it.for([{ maxUndecidedSlots: 3 }, { maxUndecidedBytes: 4 + BARRIER_BYTES }])(
     'is refused by a leader that has reached %j',
     (limit) => {
       const node = new LoneCore({ accepted: [entry(1, LOW)] }, limit).lead();
@@ -129,7 +140,7 @@ describe('a write', () => {
       expect(['v1', 'v2', 'v2', 'v3'].map(forward)).toMatchObject([[], [], [], [{ to: 2, reason: 'busy' }]]);
       node.give({ kind: 'propose', request: requestId(1), value, waitMs: 9000 });
       expect(node.run(2000, [2]).of('refuse')).toMatchObject([{ reason: 'busy' }]);
-      for (const upTo of [1, 2]) for (const member of [2, 3]) node.accepted(member, upTo);
+      for (const upTo of [1, 2, 3]) for (const member of [2, 3]) node.accepted(member, upTo);
       for (const text of ['v2', 'v3']) forward(text);
       expect(node.status.undecidedSlots).toBe(2);
     },

@@ -1,31 +1,31 @@
 import { expect, it } from 'vitest';
-import { HIGH, LoneCore, requestId } from '../programs/simulator/under-test/lone-core.ts';
+import { establishedLeader, HIGH, LoneCore, requestId } from '../programs/simulator/under-test/lone-core.ts';
 
 const reserve = (node: LoneCore, sequence: number) => node.give({ kind: 'reserve', request: requestId(sequence) });
 const fill = (node: LoneCore, sequence: number) =>
   node.give({ kind: 'fill', request: requestId(sequence), value: Buffer.from(`r${sequence}`) });
 
 it('offers a slot when all earlier ones are applied, and lets no proposal pass', () => {
-  const node = new LoneCore().lead();
+  const node = establishedLeader();
   node.propose(1);
   const waiting = [
     reserve(node, 2),
     node.propose(3),
     reserve(node, 4),
     node.sync(),
-    node.accepted(2, 1),
+    node.accepted(2, 3),
     fill(node, 2),
   ];
   expect(waiting.flatMap((step) => [...step.of('slotReserved'), ...step.written])).toEqual([]);
-  expect(node.give({ kind: 'applied', upTo: 1 }).of('slotReserved')).toMatchObject([
-    { request: requestId(2), slot: 2 },
+  expect(node.give({ kind: 'applied', upTo: 3 }).of('slotReserved')).toMatchObject([
+    { request: requestId(2), slot: 4 },
   ]);
   expect(fill(node, 4).all).toEqual([]);
   expect(fill(node, 2).written).toEqual(['r2', 'p3']);
   node.sync();
-  node.accepted(2, 3);
-  expect(node.give({ kind: 'applied', upTo: 3 }).of('slotReserved')).toMatchObject([
-    { request: requestId(4), slot: 4 },
+  node.accepted(2, 5);
+  expect(node.give({ kind: 'applied', upTo: 5 }).of('slotReserved')).toMatchObject([
+    { request: requestId(4), slot: 6 },
   ]);
 });
 
@@ -34,7 +34,7 @@ it('is refused by a follower', () => {
 });
 
 it('never passes the value on to the next leader, whose state may differ', () => {
-  const node = new LoneCore().lead();
+  const node = establishedLeader();
   reserve(node, 1);
   expect(fill(node, 1).written).toEqual(['r1']);
   reserve(node, 2);
@@ -46,9 +46,9 @@ it('never passes the value on to the next leader, whose state may differ', () =>
 });
 
 it('drops a value that was made under an earlier leadership', () => {
-  const node = new LoneCore().lead();
+  const node = establishedLeader();
   reserve(node, 1);
   node.prepare(HIGH);
-  expect(reserve(node.lead(), 2).of('slotReserved')).toHaveLength(1);
+  expect(reserve(node.establish(), 2).of('slotReserved')).toHaveLength(1);
   expect(fill(node, 1).written).toEqual([]);
 });

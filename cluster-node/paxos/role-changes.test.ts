@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   entries,
   entry,
+  establishedLeader,
   HEALTHY,
   heartbeat,
   HIGH,
@@ -16,21 +17,21 @@ const LEADING = { believedLeader: 2, leaderBallot: LOW };
 
 describe('a leader', () => {
   it('that an accept deposes forwards its requests, and proposes nothing more', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.propose(1);
     node.sync();
-    const effects = node.accept(HIGH, [entry(1, HIGH)]);
-    expect([effects.written, effects.sent('accept'), effects.sent('forward')]).toMatchObject([['v1'], [], [{ to: 2 }]]);
+    const effects = node.accept(HIGH, [entry(3, HIGH)]);
+    expect([effects.written, effects.sent('accept'), effects.sent('forward')]).toMatchObject([['v3'], [], [{ to: 2 }]]);
     expect(node.status.believedLeader).toBe(2);
   });
 
   it('does not decide a value that it has accepted from its successor', () => {
-    const node = new LoneCore().lead();
+    const node = establishedLeader();
     node.propose(1);
-    node.accepted(3, 1);
-    node.accept(HIGH, [entry(1, HIGH)]);
+    node.accepted(3, 3);
+    node.accept(HIGH, [entry(3, HIGH)]);
     node.sync();
-    expect(node.status.decidedUpTo).toBe(0);
+    expect(node.status.decidedUpTo).toBe(2);
   });
 
   it('is not elected by promises that reveal the end of its configuration', () => {

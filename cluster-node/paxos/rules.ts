@@ -8,6 +8,7 @@
 
 import { digestOf } from '../shared/basics/digest.ts';
 import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../shared/contract/cluster/barrier.ts';
 import { type Configuration, type QuorumSizes, votersOf } from '../shared/contract/cluster/configuration.ts';
 import type { Entry, HeartbeatReply, PeerMessage } from '../shared/contract/cluster/peer.ts';
 import { type QuorumSystem, quorumsOf } from './quorum.ts';
@@ -45,6 +46,24 @@ export interface PaxosRules {
    * chosen value, so one known under `lost` or more shows it (Alagappan et al., "Protocol-Aware Recovery").
    */
   mayHide(lost: Ballot | null, intact: Ballot): boolean;
+
+  /** A leader proposes a barrier after the slots that it recovered, unless they end its configuration. */
+  needsBarrier(tookOverStop: boolean): boolean;
+  /**
+   * New values wait until the barrier is decided, so that every later leader finds it. An acceptor may hold a new value
+   * without the slots before it.
+   */
+  mayProposeNew(decidedUpTo: Slot, barrierSlot: Slot): boolean;
+  /**
+   * The ballot below which this entry rules out later slots; 0 if it is no barrier. That is the ballot in its value: a
+   * leader that only proposes a barrier again may have recovered chosen values after it.
+   */
+  barrierBallot(entry: Entry): Ballot;
+  /**
+   * Whether the binding entry of a slot after a barrier cannot have been chosen. The barrier's leader found the slot empty
+   * in phase 1, so no lower ballot can choose a value there, and a value chosen under a higher one would be binding.
+   */
+  isLeftover(entry: Pick<Entry, 'ballot'>, barrier: Ballot): boolean;
 
   /** A value is accepted and learned only as it was proposed. */
   isIntact(entry: Entry): boolean;
@@ -105,6 +124,11 @@ export const PAXOS_RULES: PaxosRules = {
   isNextPage: (coveredUpTo, pageFrom) => pageFrom <= coveredUpTo + 1,
   mustLearnFirst: (reportedDecided, decidedHere) => reportedDecided > decidedHere,
   mayHide: (lost, intact) => lost === null || intact < lost,
+
+  needsBarrier: (tookOverStop) => !tookOverStop,
+  mayProposeNew: (decidedUpTo, barrierSlot) => decidedUpTo >= barrierSlot,
+  barrierBallot: ({ value }) => decodeBarrier(value)?.ballot ?? 0,
+  isLeftover: ({ ballot }, barrier) => ballot < barrier,
 
   isIntact: (entry) => digestOf(entry.value) === entry.digest,
   countsAsAccepted: (entry, isLost, ballot) => entry?.ballot === ballot && !isLost,

@@ -35,7 +35,7 @@ describe('what followers send to a leader that decides nothing for long', () => 
   it('is proposed once, however often it comes again', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1500);
-    const leader = cluster.leader();
+    const leader = cluster.establish();
     const origin = leader === 1 ? 2 : 1;
     const decidedUpTo = cluster.status(leader).decidedUpTo;
     for (const member of [1, 2, 3]) cluster.hanging.add(member);

@@ -11,7 +11,8 @@ function slept(rules?: PaxosRules): { cluster: DiskCluster; sleeper: number; lea
   const leader = cluster.leader();
   const [sleeper, other] = [1, 2, 3].filter((member) => member !== leader) as [number, number];
   cluster.isolate(sleeper);
-  for (let i = 1; i <= 30; i++) cluster.propose(leader, `v${i}`, i);
+  // Slot 1 holds the barrier.
+  for (let i = 2; i <= 30; i++) cluster.propose(leader, `v${i}`, i);
   for (const member of [leader, other]) cluster.disk(member).snapshotSlot = 25;
   return { cluster, sleeper, leader, other };
 }
@@ -28,7 +29,7 @@ describe('a node behind the start of every log', () => {
     expect(fetches[0]?.slot).toBe(25);
     expect(cluster.status(sleeper).behind).toContain('snapshot at slot 25');
     expect(cluster.delivered(sleeper)).toEqual([]);
-    cluster.give(sleeper, { kind: 'snapshotInstalled', slot: 25, configuration });
+    cluster.give(sleeper, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
     expect(cluster.status(sleeper)).toMatchObject({ decidedUpTo: 25, appliedUpTo: 25 });
     cluster.run(500);
     expect(cluster.delivered(sleeper)).toEqual(['v26', 'v27', 'v28', 'v29', 'v30']);
@@ -42,7 +43,7 @@ describe('a node behind the start of every log', () => {
     const { cluster, sleeper, leader } = slept();
     cluster.cut.clear();
     cluster.run(1000);
-    cluster.give(sleeper, { kind: 'snapshotInstalled', slot: 25, configuration, restFrom: leader });
+    cluster.give(sleeper, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration, restFrom: leader });
     expect(cluster.delivered(sleeper)).toEqual(['v26', 'v27', 'v28', 'v29', 'v30']);
   });
 
@@ -53,7 +54,7 @@ describe('a node behind the start of every log', () => {
     cluster.isolate(other);
     cluster.propose(leader, 'with the sleeper', 31);
     expect(cluster.delivered(leader)).not.toContain('with the sleeper');
-    cluster.give(sleeper, { kind: 'snapshotInstalled', slot: 25, configuration });
+    cluster.give(sleeper, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
     cluster.run(500);
     expect(cluster.delivered(leader)).toContain('with the sleeper');
     expect(cluster.delivered(sleeper)).toContain('with the sleeper');
@@ -73,7 +74,7 @@ describe('a node behind the start of every log', () => {
 
   it('ignores a snapshot of what it knows', () => {
     const { cluster, leader } = slept();
-    cluster.give(leader, { kind: 'snapshotInstalled', slot: 25, configuration });
+    cluster.give(leader, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
     expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 30, appliedUpTo: 30, role: 'leader' });
   });
 
@@ -81,11 +82,11 @@ describe('a node behind the start of every log', () => {
     const deliveredAfter = (rules: PaxosRules) => {
       const { cluster, other } = slept(rules);
       cluster.run(TICK_MS);
-      cluster.give(other, { kind: 'snapshotInstalled', slot: 25, configuration });
+      cluster.give(other, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
       cluster.run(500);
       return cluster.delivered(other);
     };
-    const once = Array.from({ length: 30 }, (_, at) => `v${at + 1}`);
+    const once = Array.from({ length: 29 }, (_, at) => `v${at + 2}`);
     expect(deliveredAfter(PAXOS_RULES)).toEqual(once);
     expect(() => deliveredAfter({ ...PAXOS_RULES, mayInstall: () => true })).toThrow(
       'the decided slot never decreases',
@@ -98,7 +99,7 @@ describe('a node behind the start of every log', () => {
     cluster.propose(sleeper, 'forwarded', 1);
     cluster.run(1000);
     cluster.propose(sleeper, 'kept', 2);
-    cluster.give(sleeper, { kind: 'snapshotInstalled', slot: 25, configuration });
+    cluster.give(sleeper, { kind: 'snapshotInstalled', barrier: null, slot: 25, configuration });
     expect(cluster.effectsOf(sleeper, 'lost').map(({ request }) => request.sequence)).toEqual([1]);
     cluster.cut.clear();
     cluster.run(1000);

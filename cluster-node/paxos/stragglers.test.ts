@@ -7,11 +7,11 @@ import { ELECTION_TIMEOUT_MS, TICK_MS } from '../programs/simulator/under-test/s
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;
 
-/** Three members and one of them leading. */
+/** Three members and one of them leading, with slots 1 and 2 decided. */
 function led(members: readonly number[] = [1, 2, 3]): { cluster: DiskCluster; leader: number; others: number[] } {
   const cluster = new DiskCluster(members);
   cluster.run(1000);
-  const leader = cluster.leaders()[0] as number;
+  const leader = cluster.establish();
   return { cluster, leader, others: members.filter((member) => member !== leader) };
 }
 
@@ -169,12 +169,12 @@ describe('a node that missed changes', () => {
     expect(cluster.status(lagging).role).toBe('follower');
     expect(cluster.messagesOf(lagging, 'catchUpRequest')).toHaveLength(1);
     stand();
-    const stop = cluster.disk(other).entry(1);
+    const stop = cluster.disk(other).entry(3);
     const message = {
       kind: 'catchUpEntries',
-      fromSlot: 1,
+      fromSlot: 3,
       entries: [stop as Entry],
-      decidedUpTo: 1,
+      decidedUpTo: 3,
       snapshotSlot: 0,
     } as const;
     cluster.give(lagging, { kind: 'message', from: other, message });

@@ -9,7 +9,7 @@ const TEN = 'x'.repeat(10);
 function led(): { cluster: DiskCluster; leader: number; others: [number, number] } {
   const cluster = new DiskCluster([1, 2, 3], { maxUndecidedBytes: 20 });
   cluster.run(1500);
-  const leader = cluster.leader();
+  const leader = cluster.establish();
   return { cluster, leader, others: [1, 2, 3].filter((member) => member !== leader) as [number, number] };
 }
 
@@ -74,9 +74,9 @@ describe('a log', () => {
     expect(log.undecidedBytes).toBe(1047);
     log.decide(3);
     expect(log.undecidedBytes).toBe(1007);
-    log.skipTo(5);
+    log.skipTo(5, null);
     expect(log.undecidedBytes).toBe(1000);
-    log.skipTo(6);
+    log.skipTo(6, null);
     expect(log.undecidedBytes).toBe(0);
   });
 });

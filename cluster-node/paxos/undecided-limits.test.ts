@@ -6,7 +6,7 @@ import type { CoreOptions } from './interface.ts';
 function stalled(limits: Partial<CoreOptions>) {
   const cluster = new DiskCluster([1, 2, 3], { ...limits, isUrgent: (value) => value[0] === '!'.charCodeAt(0) });
   cluster.run(1500);
-  const leader = cluster.leader();
+  const leader = cluster.establish();
   for (const member of [1, 2, 3]) cluster.cut.add(`${leader}-${member}`);
   const [first, second] = [1, 2, 3].filter((member) => member !== leader) as [number, number];
   return { cluster, leader, first, second };

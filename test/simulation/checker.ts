@@ -13,6 +13,7 @@ import {
 import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
+import { Leftovers } from './leftovers.ts';
 import { numberOf } from './register-machine.ts';
 import { areEqual, Votes } from './votes.ts';
 
@@ -42,6 +43,8 @@ export class Checker {
   visibleUpTo: Slot = 0;
   /** The highest slot that some node has delivered. */
   deliveredUpTo: Slot = 0;
+  /** null while nodes without barriers take part. */
+  leftovers: Leftovers | null = new Leftovers();
   #acceptors = new Map<MemberSlot, Acceptor>();
   #proposers = new Map<Ballot, string>();
   #refused = new Set<number>();
@@ -76,6 +79,7 @@ export class Checker {
       );
     if (entry.ballot < promised) acceptor.learnedAt[entry.slot] = entry.ballot;
     this.votes.proposed(entry);
+    this.leftovers?.onAccepted(entry);
   }
 
   /** This record is now on the node's disk. */
@@ -133,6 +137,7 @@ export class Checker {
       throw new Violation('delivery in order', `member ${member} delivered ${entry.slot} after ${previous}`);
     if (!this.votes.isChosen(entry))
       throw new Violation('decided is chosen', `member ${member}, slot ${entry.slot}, ballot ${entry.ballot}`);
+    if (entry.slot > this.deliveredUpTo) this.leftovers?.onDecided(entry);
     this.deliveredUpTo = Math.max(this.deliveredUpTo, entry.slot);
   }
 

@@ -3,6 +3,7 @@
  * runtime, from outside; the product has no switch for them.
  */
 import { nextBallot, type Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { isBarrier } from '../../cluster-node/shared/contract/cluster/barrier.ts';
 import type { Configuration } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
@@ -75,6 +76,9 @@ export const CORRECT: Control = {
   recovered: (state) => state,
 };
 
+/** The rules of releases up to 0.5.0. */
+export const WITHOUT_BARRIERS: Partial<PaxosRules> = { needsBarrier: () => false, isLeftover: () => false };
+
 function rule(change: Partial<PaxosRules>): Control {
   return { ...CORRECT, rules: { ...PAXOS_RULES, ...change } };
 }
@@ -121,6 +125,13 @@ export const CONTROLS = {
   'believes a notice about any ballot': rule({ noticeProves: () => true }),
   'counts what is decided for a leader that it has left': rule({
     mayAcknowledge: ({ leader, counted }) => leader === counted,
+  }),
+
+  // Barriers.
+  'knows no barriers, like release 0.5.0': rule(WITHOUT_BARRIERS),
+  'proposes leftovers again': rule({ isLeftover: () => false }),
+  'takes a barrier for one of the leader that proposed it again': rule({
+    barrierBallot: ({ ballot, value }) => (isBarrier(value) ? ballot : 0),
   }),
 
   // Members.

@@ -98,9 +98,9 @@ export class SeededNode extends SimulatedRuntime {
     const { recovered, configuration } = this.replica.restart(control.recovered(onDisk, this.disk.firstSlot));
     const timing = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
     const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
-    const options = { ...own, ...timing, ...boundsOf(mix, control) };
+    const options = { ...own, ...timing, ...boundsOf(mix, control), barrier: this.machine.barrier };
     this.#isUnchecked = true;
-    this.run(new PaxosCore(options, isFirst ? null : recovered, this.#world.rules));
+    this.run(new PaxosCore(options, isFirst ? null : recovered, this.#world.rulesOfNextStart()));
   }
 
   crashAfter(effects: number, downForMs: number): void {

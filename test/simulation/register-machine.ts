@@ -3,6 +3,7 @@
  * wrote it last. Like the product's, it applies a request once, however often it was decided.
  */
 import type { Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
+import { type Barrier, decodeBarrier, isBarrier } from '../../cluster-node/shared/contract/cluster/barrier.ts';
 import type { RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { type LockAction, type LockState, LockTable, NO_LOCKS } from './lock-table.ts';
 
@@ -37,7 +38,7 @@ export function encodeCommand({ action, request }: Command, fillBytes: number): 
 
 /** null for a no-op and for any value that is not a client's command. */
 export function decodeCommand(value: Uint8Array): Command | null {
-  if (value.length < HEADER_BYTES || value[0] !== COMMAND) return null;
+  if (value.length < HEADER_BYTES || value[0] !== COMMAND || isBarrier(value)) return null;
   const request = { origin: value[2] as number, boot: read32(value, 4), sequence: read32(value, 8) };
   const kind = lockActions[(value[3] as number) - 1];
   return { request, action: kind === undefined ? { kind: 'write', key: value[1] as number } : lockAction(kind, value) };
@@ -88,12 +89,14 @@ export interface MachineSnapshot {
   readonly applied: ReadonlySet<number>;
   readonly locks: LockState;
   readonly hash: number;
+  readonly barrier: Barrier | null;
 }
 
 export class RegisterMachine {
   appliedUpTo: Slot = 0;
   /** Equal on all nodes at equal `appliedUpTo`. */
   hash = 0;
+  barrier: Barrier | null = null;
   #registers = new Map<number, number>();
   #applied = new Set<number>();
   locks: LockTable;
@@ -113,6 +116,7 @@ export class RegisterMachine {
   apply(slot: Slot, value: Uint8Array): RequestId | null {
     if (slot !== this.appliedUpTo + 1) throw new Error(`slot ${slot} cannot follow slot ${this.appliedUpTo}`);
     this.appliedUpTo = slot;
+    this.barrier = decodeBarrier(value) ?? this.barrier;
     const command = decodeCommand(value);
     if (command === null) return null;
     const number = numberOf(command.request);
@@ -136,12 +140,14 @@ export class RegisterMachine {
       applied: new Set(this.#applied),
       locks: this.locks.state(),
       hash: this.hash,
+      barrier: this.barrier,
     };
   }
 
-  restore({ appliedUpTo, registers, applied, locks, hash }: MachineSnapshot): void {
+  restore({ appliedUpTo, registers, applied, locks, hash, barrier }: MachineSnapshot): void {
     this.appliedUpTo = appliedUpTo;
     this.hash = hash;
+    this.barrier = barrier;
     this.#registers = new Map(registers);
     this.#applied = new Set(applied);
     this.locks = new LockTable(locks, this.#rules.endsRenewedLeases);

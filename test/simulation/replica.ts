@@ -126,7 +126,8 @@ export class Replica {
         this.#keep(snapshot);
         this.#fetched = snapshot;
         const hint = world.hasHints ? { restFrom: from } : {};
-        give({ kind: 'snapshotInstalled', slot: snapshot.slot, configuration: snapshot.configuration, ...hint });
+        const { configuration, machine } = snapshot;
+        give({ kind: 'snapshotInstalled', slot: snapshot.slot, configuration, barrier: machine.barrier, ...hint });
       });
     });
   }

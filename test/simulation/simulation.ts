@@ -27,6 +27,7 @@ const CATCH_UP_MS_PER_SLOT = 5;
 /** A node that is far behind needs some time with small pages; it only has to finish eventually. */
 const LEVEL_BOUND_MS = 60 * ELECTION_TIMEOUT_MS;
 
+const SEEDS_PER_MIXED_RELEASES = 7;
 const SEED_STREAM = 0;
 const FAULT_STREAM = 2;
 const CLIENT_STREAM = 3;
@@ -90,6 +91,7 @@ class Simulation {
     this.#world.trace.listener = listener;
     this.#world.hasHints = !isPlain;
     if (!isPlain) this.#world.habits = drawHabits(this.#world.stream(HABIT_STREAM));
+    if (seed % SEEDS_PER_MIXED_RELEASES === 0) this.#world.mixReleases();
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
     this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));

@@ -8,13 +8,14 @@ import {
 import type { SlotAges } from '../../cluster-node/shared/contract/calls/member-call.ts';
 import type { PeerMessage } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
+import type { Random } from '../../cluster-node/shared/basics/random.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
 import { Scheduler } from '../../cluster-node/programs/simulator/scheduler.ts';
 import type { ClientOperation } from '../../cluster-node/programs/simulator/world.ts';
 import { Checker } from './checker.ts';
-import type { Control } from './controls.ts';
 import { Departures } from './departures.ts';
+import { type Control, WITHOUT_BARRIERS } from './controls.ts';
 import { LockBeliefs } from './locks.ts';
 import { Network } from './network.ts';
 import { decodeCommand } from './register-machine.ts';
@@ -30,6 +31,7 @@ interface Receiver {
 }
 
 const NETWORK_STREAM = 1;
+const RELEASE_STREAM = 5;
 
 export class SeededWorld extends Scheduler {
   readonly mix: Mix;
@@ -50,6 +52,9 @@ export class SeededWorld extends Scheduler {
   /** Runtimes give the core its optional hints: that more proposals follow, and who has the log after a snapshot. */
   hasHints = true;
   habits = PLAIN_HABITS;
+
+  /** Draws the release of each process that starts; null: all run the current release. */
+  #releases: Random | null = null;
 
   constructor(seed: number, mix: Mix, control: Control) {
     super(seed);
@@ -76,9 +81,17 @@ export class SeededWorld extends Scheduler {
     return this.nowMs >= this.calmSinceMs;
   }
 
-  /** The rules for all cores, including the one that the control breaks. */
-  get rules(): PaxosRules {
-    const { rules, countsByEarlierConfiguration } = this.control;
+  /** From now on, each start may be an upgrade or a downgrade. Leftovers may then be applied, and nothing else may fail. */
+  mixReleases(): void {
+    this.#releases = this.stream(RELEASE_STREAM);
+    this.checker.leftovers = null;
+    this.count('mixedReleases');
+  }
+
+  /** The rules for a core that starts now, including the one that the control breaks. */
+  rulesOfNextStart(): PaxosRules {
+    const { countsByEarlierConfiguration } = this.control;
+    const rules = this.#releases?.chance(0.5) ? { ...this.control.rules, ...WITHOUT_BARRIERS } : this.control.rules;
     if (!countsByEarlierConfiguration) return rules;
     const earlier = ({ configId }: Configuration) => votersOf(this.checker.votes.configurationBefore(configId));
     return { ...rules, voters: earlier, quorums: majorityQuorums };

@@ -3,6 +3,7 @@
  * applied slot, and a node that decides another value in a slot is caught at once.
  */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
+import { type Barrier, decodeBarrier, isBarrier } from '../../shared/contract/cluster/barrier.ts';
 import {
   type Configuration,
   decodeConfiguration,
@@ -21,6 +22,7 @@ interface SlotState {
   readonly registers: ReadonlyMap<number, number>;
   /** In force from the next slot on. */
   readonly configuration: Configuration;
+  readonly barrier: Barrier | null;
 }
 
 /** `number` is unique in the cluster. */
@@ -36,7 +38,7 @@ export class DecidedLog {
   readonly #written = new Map<number, Slot>();
 
   constructor(configuration: Configuration) {
-    this.#states = [{ value: new Uint8Array(), write: null, registers: new Map(), configuration }];
+    this.#states = [{ value: new Uint8Array(), write: null, registers: new Map(), configuration, barrier: null }];
   }
 
   /** Throws Violation for a slot that no node has decided. */
@@ -58,13 +60,13 @@ export class DecidedLog {
   }
 
   #apply(before: SlotState, value: Uint8Array): SlotState {
-    const unchanged = { ...before, value, write: null };
+    const unchanged = { ...before, value, write: null, barrier: decodeBarrier(value) ?? before.barrier };
     if (isConfigurationValue(value)) {
       const configuration = decodeConfiguration(value);
       return configuration.configId === before.configuration.configId + 1 ? { ...unchanged, configuration } : unchanged;
     }
     const bytes = Buffer.from(value);
-    const write = bytes[0] === WRITE ? bytes.readUInt32BE(2) : null;
+    const write = bytes[0] === WRITE && !isBarrier(value) ? bytes.readUInt32BE(2) : null;
     if (write === null || this.#written.has(write)) return unchanged;
     this.#written.set(write, this.#states.length);
     return { ...unchanged, write, registers: new Map(before.registers).set(bytes.readUInt8(1), write) };

@@ -30,8 +30,8 @@ export class SimulatedNode extends SimulatedRuntime {
     const { heartbeatMs, electionTimeoutMs } = this.#world.options;
     const recovered = this.life === 0 ? null : this.#disk.recover();
     this.decidedUpTo = this.#appliedUpTo = recovered?.decidedUpTo ?? 0;
-    const { configuration } = this.#world.log.after(this.decidedUpTo);
-    const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
+    const { configuration, barrier } = this.#world.log.after(this.decidedUpTo);
+    const own = { self: this.member, configuration, barrier, seed: this.random.integer(0, 0x7fffffff) };
     this.run(new PaxosCore({ ...CORE_LIMITS, ...own, heartbeatMs, electionTimeoutMs }, recovered));
   }
 

@@ -1,4 +1,6 @@
 /** Creates the Paxos core from the node's configuration and its recovered state. */
+import { generationKeyOf } from '../../shared/contract/cluster/barrier.ts';
+import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
 import { isLeaseRenewal } from '../../kv/command.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { LoadedConfig } from './load-config.ts';
@@ -16,13 +18,16 @@ export const CORE_LIMITS = {
 /** `boot` seeds the jitter of this run. */
 export function createCore(
   { config, self }: Pick<LoadedConfig, 'config' | 'self'>,
-  recovered: Pick<RecoveredNode, 'configuration' | 'core'>,
+  recovered: Pick<RecoveredNode, 'configuration' | 'core' | 'machine'>,
   boot: number,
 ): PaxosCore {
   const { heartbeatMs, electionTimeoutMs } = config;
   const options = {
     self: self.memberSlot,
     configuration: recovered.configuration,
+    barrier: recovered.machine.barrier,
+    generationKey: generationKeyOf(generationIdOf(config)),
+    seedSlot: config.seed?.slot ?? 0,
     heartbeatMs,
     electionTimeoutMs,
     seed: boot % 2 ** 32,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../monitoring/metrics/clients/method-meter.ts';
 import type { OperationResult } from '../../kv/execute.ts';
-import { HIGH, LOW, LoneCore, requestId } from '../../programs/simulator/under-test/lone-core.ts';
+import { establishedLeader, HIGH, LOW, LoneCore, requestId } from '../../programs/simulator/under-test/lone-core.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
 import { PendingCalls } from './pending.ts';
@@ -144,9 +144,7 @@ test('after a stall, a closed connection is noticed before its last request is s
 });
 
 test('a reserved slot is filled with a no-op, so that the writes behind it go on', async () => {
-  const lone = new LoneCore().lead();
-  lone.sync();
-  const node = nodeOver(lone);
+  const node = nodeOver(establishedLeader());
   const gone = node.write('gone', node.call(), 'reserve');
   node.write('kept');
   gone.client.closed();

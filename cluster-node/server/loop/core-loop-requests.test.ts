@@ -122,7 +122,7 @@ test.for(['in its turn', 'before a snapshot'])(
     });
     loop.submit(link);
     if (when === 'before a snapshot')
-      loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+      loop.submit({ kind: 'snapshotInstalled', barrier: null, slot: 20, configuration: firstConfiguration([]) });
     await turn();
     expect({ applied, inputs, done }).toEqual({ applied: [1], inputs: [link], done: [] });
   },
@@ -137,7 +137,7 @@ test('a snapshot waits for all decided entries, however long they take', async (
   });
   loop.submit(link);
   await turn();
-  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  loop.submit({ kind: 'snapshotInstalled', barrier: null, slot: 20, configuration: firstConfiguration([]) });
   await turn();
   expect(done.slice(-2)).toEqual(['applied 3', 'install after 12 steps']);
 });
@@ -154,7 +154,7 @@ test('a snapshot waits for the entries behind a long one that has just ended', a
   await turn();
   isLong = false;
   loop.submit(link);
-  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  loop.submit({ kind: 'snapshotInstalled', barrier: null, slot: 20, configuration: firstConfiguration([]) });
   await turn();
   expect(done.slice(-3)).toEqual(['applied 1', 'applied 2', 'install']);
 });

@@ -64,7 +64,7 @@ test('what was decided is executed before a snapshot takes its place', async () 
     onInstall: (slot) => done.push(`install ${slot}`),
   });
   loop.submit({ kind: 'link', member: 2, up: true });
-  loop.submit({ kind: 'snapshotInstalled', slot: 20, configuration: firstConfiguration([]) });
+  loop.submit({ kind: 'snapshotInstalled', barrier: null, slot: 20, configuration: firstConfiguration([]) });
   await turn();
   expect(done).toEqual(['apply 7', 'applied 7', 'install 20']);
 });

@@ -25,7 +25,7 @@ async function outcomeOf(installSnapshot: () => Promise<void>): Promise<Input[]>
 
 test('the core hears of a state once the log says that it is on disk', async () => {
   expect(await outcomeOf(async () => undefined)).toEqual([
-    { kind: 'snapshotInstalled', slot: 0, configuration, restFrom: 2 },
+    { kind: 'snapshotInstalled', slot: 0, configuration, barrier: null, restFrom: 2 },
   ]);
 });
 

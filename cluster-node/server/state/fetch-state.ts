@@ -35,5 +35,6 @@ export async function fetchState(
     throw error;
   }
   state.prepare(fetched);
-  submit({ kind: 'snapshotInstalled', slot, configuration: fetched.configuration, restFrom: from });
+  const { configuration, machine } = fetched;
+  submit({ kind: 'snapshotInstalled', slot, configuration, barrier: machine.barrier, restFrom: from });
 }

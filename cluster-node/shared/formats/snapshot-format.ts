@@ -20,6 +20,9 @@
  *   clock      after the stamps: the latest time that one has had, u64
  *   end        keys u64, versions u64, CRC-32 u32 of all bytes before this record
  */
+import type { Ballot } from '../contract/cluster/ballot.ts';
+import { BARRIER_ORIGIN, generationKeyOf } from '../contract/cluster/barrier.ts';
+
 export const SNAPSHOT_FORMAT = 1;
 /** Written only by a machine that has executed an `admin` operation. */
 export const ADMIN_SNAPSHOT_FORMAT = 2;
@@ -57,4 +60,17 @@ export const recordKind = {
 /** The stream is cut short, damaged, or of another version of Synod. */
 export class SnapshotFormatError extends Error {
   override readonly name = 'SnapshotFormatError';
+}
+
+/** The ballot of a generation's highest barrier, from the start of the stream; null if it has none. Barriers are the first sessions. */
+export function barrierInSnapshot(start: Uint8Array, generationId: string): Ballot | null {
+  const view = new DataView(start.buffer, start.byteOffset, start.length);
+  const numberAt = (at: number) => Number(view.getBigUint64(at, true));
+  for (let at = RECORD_HEADER_BYTES + HEADER_BYTES; at + RECORD_HEADER_BYTES + SESSION_BYTES <= start.length; ) {
+    const payload = at + RECORD_HEADER_BYTES;
+    if (start[at] !== recordKind.session || view.getUint16(payload, true) !== BARRIER_ORIGIN) break;
+    if (numberAt(payload + 2) === generationKeyOf(generationId)) return numberAt(payload + 10);
+    at = payload + SESSION_BYTES;
+  }
+  return null;
 }

@@ -1,6 +1,7 @@
 /** The replicated machine of a scenario: the last value that a client wrote. A value that is chosen twice is applied once. */
 import type { Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import { isConfigurationValue } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { type Barrier, decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
+import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import { textOf } from './narration.ts';
 
 export interface Machine {
@@ -8,14 +9,15 @@ export interface Machine {
   /** What a read sees; null: nothing was written. */
   readonly state: string | null;
   readonly applied: ReadonlySet<string>;
+  readonly barrier: Barrier | null;
 }
 
-export const EMPTY_MACHINE: Machine = { appliedUpTo: 0, state: null, applied: new Set() };
+export const EMPTY_MACHINE: Machine = { appliedUpTo: 0, state: null, applied: new Set(), barrier: null };
 
-export function executed({ state, applied }: Machine, slot: Slot, value: Uint8Array): Machine {
+export function executed({ state, applied, barrier }: Machine, slot: Slot, value: Uint8Array): Machine {
   const text = textOf(value);
-  const isNews = value.length > 0 && !isConfigurationValue(value) && !applied.has(text);
+  const isNews = kindOfValue(value) === 'command' && !applied.has(text);
   return isNews
-    ? { appliedUpTo: slot, state: text, applied: new Set([...applied, text]) }
-    : { appliedUpTo: slot, state, applied };
+    ? { appliedUpTo: slot, state: text, applied: new Set([...applied, text]), barrier }
+    : { appliedUpTo: slot, state, applied, barrier: decodeBarrier(value) ?? barrier };
 }

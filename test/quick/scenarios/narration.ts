@@ -1,5 +1,6 @@
 /** What nodes say, write and do, in a few words each. */
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
 import {
   type Configuration,
   decodeConfiguration,
@@ -21,6 +22,8 @@ export function textOf(value: Uint8Array): string {
 
 function valueWords(value: Uint8Array): string {
   if (value.length === 0) return 'no-op';
+  const barrier = decodeBarrier(value);
+  if (barrier !== null) return `barrier ${formatBallot(barrier.ballot)}`;
   if (isConfigurationValue(value)) return `STOP (configuration ${decodeConfiguration(value).configId} follows)`;
   return `"${textOf(value)}"`;
 }

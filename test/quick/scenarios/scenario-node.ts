@@ -80,7 +80,8 @@ export class ScenarioNode {
     const recovered = isFirst ? null : this.disk.recover();
     if (recovered !== null) this.#say(`starts: ${recoveredWords(recovered)}`);
     const configuration = this.#replay(recovered?.decidedUpTo ?? 0);
-    this.#cluster.boot(this.member, recovered, { seed: this.#cluster.options.seed + this.#life, configuration });
+    const seed = this.#cluster.options.seed + this.#life;
+    this.#cluster.boot(this.member, recovered, { seed, configuration, barrier: this.#machine.barrier });
   }
 
   crash(): void {
@@ -242,7 +243,7 @@ export class ScenarioNode {
     this.#say(`fetches the snapshot at slot ${slot} from ${from}: the state is "${state}"`);
     this.#machine = machine;
     this.#snapshot = snapshot;
-    this.give({ kind: 'snapshotInstalled', slot, configuration });
+    this.give({ kind: 'snapshotInstalled', slot, configuration, barrier: machine.barrier });
   }
 
   /** Executes its own log; the configuration in force after it. */

@@ -28,14 +28,14 @@ describe('scenarios go as they are written; `npm run scenarios -- --rewrite` wri
 describe('a scenario', () => {
   it('that says something else than what happens is told with the lines that differ, and a little around them', () => {
     const text = textOf(HIGHEST);
-    const changed = text.replace('4 writes slot 1 "newer" under 3.4', '4 writes slot 1 "older" under 3.4');
+    const changed = text.replace('4 writes slot 5 "newer" under 3.4', '4 writes slot 5 "older" under 3.4');
     expect(differences(changed, runScenario(HIGHEST, changed)).split('\n')).toEqual([
-      '    3->4 promise 3.4: slot 1 "newer" under 2.2; decided 0',
-      '    4 LEADS under 3.4 from slot 1 on',
-      '+   4 writes slot 1 "newer" under 3.4',
-      '-   4 writes slot 1 "older" under 3.4',
-      '    4->1,3 accept 3.4: slot 1 "newer"; decided 0',
-      '    4->1,3 notice 3.4: decided 0',
+      '    3->4 promise 3.4: slot 5 "newer" under 2.2; decided 4',
+      '    4 LEADS under 3.4 from slot 5 on',
+      '+   4 writes slot 5 "newer" under 3.4',
+      '-   4 writes slot 5 "older" under 3.4',
+      '    4->1,3 accept 3.4: slot 5 "newer"; decided 4',
+      '    4->1,3 notice 3.4: decided 4',
     ]);
   });
 
@@ -46,6 +46,7 @@ describe('a scenario', () => {
       'corrupt-record.txt': { mayHide: () => false },
       'reconfiguration-remove.txt': { isLast: () => false },
       'read-index.txt': { confirmingRound: () => 0 },
+      'leftovers.txt': { isLeftover: () => false },
       'duel.txt': { mayAccept: () => true },
     };
     for (const [name, rule] of Object.entries(broken))

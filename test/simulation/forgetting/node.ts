@@ -82,7 +82,12 @@ export class ComparedNode extends SimulatedRuntime {
     const recovered = this.disk.recover();
     this.foundUpTo = this.disk.syncedUpTo;
     this.#replay(recovered.decidedUpTo);
-    const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
+    const own = {
+      self: this.member,
+      configuration,
+      barrier: this.#machine.barrier,
+      seed: this.random.integer(0, 0x7fffffff),
+    };
     const core = new PaxosCore({ ...CORE_LIMITS, ...TIMEOUTS, ...own }, recovered);
     this.comparison = new LogComparison({
       ...TIMEOUTS,

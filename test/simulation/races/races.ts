@@ -1,13 +1,17 @@
 /** Scripted races that random faults rarely produce. Each is safe only because of one rule of rules.ts. */
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import { isBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
 import type { PaxosRules } from '../../../cluster-node/paxos/rules.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
+import { type Control, WITHOUT_BARRIERS } from '../controls.ts';
 import type { SeededNode } from '../node.ts';
 import type { Hold, Stage } from './stage.ts';
 
 export interface Race {
   /** The negative control. */
   readonly broken: Partial<PaxosRules>;
+  /** The part of the control that is outside the core. */
+  readonly runtime?: Partial<Control>;
   /** Other rules that also prevent the harm. They are weakened with and without the control. */
   readonly weakened?: Partial<PaxosRules>;
   /** The invariant that the control breaks. */
@@ -20,6 +24,8 @@ const QUICK_RESTART_MS = 10;
 export const RACES: Readonly<Record<string, Race>> = {
   'obeys a stop entry that has lost to another': {
     broken: { isSuccessor: (configId, inForce) => configId >= inForce },
+    // Otherwise the loser's entry is discarded as a leftover.
+    weakened: WITHOUT_BARRIERS,
     invariant: 'a node knows its configuration',
     play: rivalStopEntries,
   },
@@ -45,11 +51,23 @@ export const RACES: Readonly<Record<string, Race>> = {
     invariant: 'a read waits for all that was decided',
     play: lateHeartbeat,
   },
+  'proposes new values before its barrier is decided': {
+    broken: { mayProposeNew: () => true },
+    invariant: 'leftovers stay out',
+    play: lostBarrier,
+  },
+  'leaves the barrier out of a snapshot': {
+    broken: {},
+    runtime: { snapshot: (snapshot) => ({ ...snapshot, machine: { ...snapshot.machine, barrier: null } }) },
+    invariant: 'leftovers stay out',
+    play: barrierInSnapshot,
+  },
 };
 
 /** Two leaders each propose an end of configuration 1. The loser's entry is in the slot after the winner's. */
 function rivalStopEntries(stage: Stage): void {
   const [first, second, third] = stage.nodes;
+  stage.world.checker.leftovers = null;
   const isolation = stage.isolate(first);
   const { decidedUpTo } = first;
   stage.elect(second);
@@ -146,6 +164,51 @@ function lateHeartbeat(stage: Stage): void {
   first.read(1);
   stage.until('its round has come', () => roundOf(current) >= round);
   stage.deliver(reply.parcels);
+}
+
+/** A new leader's write reaches an acceptor, but the barrier before it does not. Then the deposed leader returns. */
+function lostBarrier(stage: Stage): void {
+  const [, second] = stage.nodes;
+  const isolation = leaveLeftovers(stage, 5);
+  const barriers = stage.hold(
+    ({ message }) => message.kind === 'accept' && message.entries.some(({ value }) => isBarrier(value)),
+  );
+  stage.elect(second);
+  second.write(1, 0);
+  stage.pass(30);
+  barriers.end();
+  recoverLeftovers(stage, isolation);
+}
+
+/** The next leader has restarted from a snapshot that covers the barrier, but not the end of the leftovers. */
+function barrierInSnapshot(stage: Stage): void {
+  const [, second, third] = stage.nodes;
+  const isolation = leaveLeftovers(stage, 30);
+  stage.elect(second);
+  while (third.replica.snapshots.newest === null) stage.write(second);
+  restart(stage, third);
+  recoverLeftovers(stage, isolation);
+}
+
+/** Node 1 is cut off, and proposes this many writes. */
+function leaveLeftovers(stage: Stage, count: number): Hold {
+  const [first] = stage.nodes;
+  const isolation = stage.isolate(first);
+  for (let at = 0; at < count; at++) {
+    first.write(1, 0);
+    stage.pass(2);
+  }
+  return isolation;
+}
+
+/** Node 1 returns for the election of node 3, and node 2 is gone. */
+function recoverLeftovers(stage: Stage, isolation: Hold): void {
+  const [first, second, third] = stage.nodes;
+  const lastSlot = first.status()?.acceptedUpTo ?? 0;
+  stage.isolate(second);
+  isolation.end();
+  stage.elect(third);
+  stage.until('the slots of the leftovers are decided', () => third.decidedUpTo >= lastSlot);
 }
 
 function addLearner(leader: SeededNode): void {

@@ -13,7 +13,11 @@ export function simulateRaces(seed: number, control?: Race): StoryOutcome {
   const previous = control && handleViolations(() => undefined);
   try {
     for (const { weakened, play } of control ? [control] : Object.values(RACES)) {
-      const stage = new Stage(seed, { ...CORRECT, rules: { ...PAXOS_RULES, ...weakened, ...control?.broken } });
+      const stage = new Stage(seed, {
+        ...CORRECT,
+        ...control?.runtime,
+        rules: { ...PAXOS_RULES, ...weakened, ...control?.broken },
+      });
       play(stage);
       checkHistory(stage.world.history);
     }

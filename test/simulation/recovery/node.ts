@@ -1,5 +1,7 @@
 /** A node of one generation: the real core on a disk in memory, which a recovery can read. */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
+import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
 import type { Entry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { addSlot } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
@@ -59,9 +61,11 @@ export class GenerationNode extends SimulatedRuntime {
 
   start(): void {
     if (this.isUp || this.isKeptDown) return;
-    const { configuration } = this.generation;
-    const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
-    this.run(new PaxosCore({ ...CORE_LIMITS, ...TIMEOUTS, ...own }, this.disk.recover()));
+    const { configuration, seedSlot } = this.generation;
+    const recovered = this.disk.recover();
+    const barrier = this.#barriers().findLast(({ slot }) => slot <= recovered.decidedUpTo) ?? null;
+    const own = { self: this.member, configuration, seedSlot, barrier, seed: this.random.integer(0, 0x7fffffff) };
+    this.run(new PaxosCore({ ...CORE_LIMITS, ...TIMEOUTS, ...own }, recovered));
   }
 
   override crash(): void {
@@ -93,6 +97,7 @@ export class GenerationNode extends SimulatedRuntime {
       damaged: [],
       isWhole: true,
       configurations: [],
+      barriers: this.#barriers(),
     };
   }
 
@@ -118,11 +123,18 @@ export class GenerationNode extends SimulatedRuntime {
     );
   }
 
+  #barriers() {
+    return this.disk.recover(0).accepted.flatMap(({ slot, value }) => {
+      const barrier = decodeBarrier(value);
+      return barrier === null ? [] : { slot, ...barrier };
+    });
+  }
+
   #deliver(entry: Entry): void {
     const { slot, value } = entry;
     this.generation.onDecided(entry);
     this.backlog.later(APPLY_MS, () => this.give({ kind: 'applied', upTo: slot }));
-    if (value.length === 0 || !this.#waiting.delete(Buffer.from(value).readUInt32BE(2))) return;
+    if (kindOfValue(value) === 'noOp' || !this.#waiting.delete(Buffer.from(value).readUInt32BE(2))) return;
     this.generation.acknowledged.push({ slot, value });
     this.#world.onAcknowledged(this);
   }

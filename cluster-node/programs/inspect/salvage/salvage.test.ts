@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { encodeBarrier, generationKeyOf } from '../../../shared/contract/cluster/barrier.ts';
 import { encodeConfiguration, firstConfiguration } from '../../../shared/contract/cluster/configuration.ts';
 import { PutRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../kv/command.ts';
@@ -64,9 +65,9 @@ function flip(path: string, text: string): void {
   writeFileSync(path, file);
 }
 
-async function writeSnapshot(slot: number): Promise<string> {
+async function writeSnapshot(slot: number, valueOf = put): Promise<string> {
   const machine = new KeyValueMachine();
-  while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, put(machine.appliedUpTo + 1));
+  while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, valueOf(machine.appliedUpTo + 1));
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: 'db1', peerPort: 1, clientPort: 2 };
   const store = await openSnapshotStore({ dataDir: source.dataDir, clusterId: 'c-test0001' });
   const configuration = encodeConfiguration(firstConfiguration([member]));
@@ -80,6 +81,21 @@ test('a survey tells chosen values from accepted ones', async () => {
   expect(survey.shown.map(({ slot, value }) => [slot, value.kind])).toEqual([
     [5, 'command'],
     [7, 'command'],
+  ]);
+});
+
+test('a survey lists the barriers of the log and of the snapshot', async () => {
+  const barrier = (ballot: number) => encodeBarrier({ generationKey: generationKeyOf('c-test0001'), ballot });
+  const { storage, write } = await open(source.dataDir);
+  await write({
+    kind: 'accepted',
+    entry: { slot: 6, ballot: 3073, value: barrier(2049), digest: crc32(barrier(2049)) },
+  });
+  await storage.close();
+  await writeSnapshot(3, (slot) => (slot === 1 ? barrier(BALLOT) : put(slot)));
+  expect((await surveyDisk(source)).barriers).toEqual([
+    { slot: 3, ballot: BALLOT },
+    { slot: 6, ballot: 2049 },
   ]);
 });
 

@@ -1,16 +1,19 @@
 /** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Ballot, Slot } from '../../../shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import { decodeConfiguration, isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
 import { addSlot, type DiskSurvey, type SalvageSource } from '../../../shared/contract/cluster/salvage.ts';
 import { parseGenerationId } from '../../../shared/contract/cluster/generation.ts';
+import { barrierInSnapshot } from '../../../shared/formats/snapshot-format.ts';
 import { shownValue } from '../../../server/admin/shown-value.ts';
 import { LogNotes } from '../../../server/state/log-notes.ts';
 import { readQuarantine } from '../../../server/state/quarantine.ts';
 import { DataDamagedError } from '../../../storage/errors.ts';
 import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
 import { parseKnownDisks } from '../../../storage/notes.ts';
-import { type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
+import { readSnapshotFile, type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
 import { caughtUpTimes } from './caught-up-times.ts';
 import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
@@ -53,13 +56,17 @@ async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differs
   return { ...(differsAt !== null && { differsAt }), differsFrom: [...(await notes.readDiffering()).keys()] };
 }
 
-type Values = Pick<DiskSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'>;
+type Values = Pick<DiskSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'> & {
+  barriers: { slot: Slot; ballot: Ballot }[];
+};
+type Snapshot = SnapshotInfo & { readonly file: string; readonly barrier: Ballot | null };
 
-function valuesIn(salvaged: SalvagedLog, known: { snapshot: SnapshotInfo | null; chosenUpTo: number }): Values {
+function valuesIn(salvaged: SalvagedLog, known: { snapshot: Snapshot | null; chosenUpTo: number }): Values {
   const { log } = salvaged;
   const { snapshot, chosenUpTo } = known;
   const first = snapshot && { configuration: decodeConfiguration(snapshot.configuration), isChosen: true };
-  const values: Values = { chosen: [], accepted: [], configurations: first ? [first] : [], shown: [] };
+  const values: Values = { chosen: [], accepted: [], configurations: first ? [first] : [], barriers: [], shown: [] };
+  if (snapshot?.barrier) values.barriers.push({ slot: snapshot.slot, ballot: snapshot.barrier });
   if (log === null) return values;
   for (let slot = Math.max(log.index.firstSlot, (snapshot?.slot ?? 0) + 1); slot <= log.position.acceptedUpTo; slot++) {
     const entry = salvaged.entry(slot);
@@ -69,6 +76,8 @@ function valuesIn(salvaged: SalvagedLog, known: { snapshot: SnapshotInfo | null;
     if (isChosen) addSlot(values.chosen, slot, {});
     else addSlot(values.accepted, slot, { ballot });
     if (!isChosen && values.shown.length < SHOWN_AT_MOST) values.shown.push({ slot, ballot, value: shownValue(value) });
+    const barrier = decodeBarrier(value);
+    if (barrier !== null) values.barriers.push({ slot, ballot: barrier.ballot });
     if (isConfigurationValue(value))
       values.configurations.push({ configuration: decodeConfiguration(value), isChosen });
   }
@@ -78,7 +87,7 @@ function valuesIn(salvaged: SalvagedLog, known: { snapshot: SnapshotInfo | null;
 async function newestSnapshot(
   dataDir: string,
   { generationId, troubles }: { generationId: string | undefined; troubles: string[] },
-): Promise<(SnapshotInfo & { file: string }) | null> {
+): Promise<Snapshot | null> {
   const quarantine = await readQuarantine(dataDir).catch((error: unknown) =>
     isLoss(error) ? null : Promise.reject(error),
   );
@@ -94,8 +103,14 @@ async function newestSnapshot(
     const info = await verifySnapshotFile(join(dataDir, file)).catch((error: unknown) =>
       error instanceof DataDamagedError || isLoss(error) ? null : Promise.reject(error),
     );
-    if (info?.slot === slot && info.clusterId === (generationId ?? info.clusterId)) return { ...info, file };
+    if (info?.slot === slot && info.clusterId === (generationId ?? info.clusterId))
+      return { ...info, file, barrier: await barrierOf(join(dataDir, file), info.clusterId) };
     troubles.push(`${file} is damaged`);
   }
+  return null;
+}
+
+async function barrierOf(snapshotPath: string, generationId: string): Promise<Ballot | null> {
+  for await (const firstChunk of readSnapshotFile(snapshotPath)) return barrierInSnapshot(firstChunk, generationId);
   return null;
 }

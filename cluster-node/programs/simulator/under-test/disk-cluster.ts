@@ -1,5 +1,6 @@
 /** The cluster of the tests beside the core: it keeps every effect, and a test may cut its links and edit its disks. */
 import type { MemberSlot, Slot } from '../../../shared/contract/cluster/ballot.ts';
+import { decodeBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import type { Configuration, ConfigurationChange } from '../../../shared/contract/cluster/configuration.ts';
 import type { Entry, PeerMessage } from '../../../shared/contract/cluster/peer.ts';
 import type { CoreEvent, CoreOptions, CoreStatus, Effect, Input, RecoveredState } from '../../../paxos/interface.ts';
@@ -54,7 +55,11 @@ export class DiskCluster extends SteppedCluster {
     const disk = this.disk(member);
     const recovered = lose(disk.recover());
     const configuration = disk.configurations.findLast((one, slot) => one && slot <= recovered.decidedUpTo);
-    this.boot(member, recovered, configuration ? { configuration } : {});
+    const barriers = disk.entries.slice(0, recovered.decidedUpTo + 1).map((one) => one && decodeBarrier(one.value));
+    this.boot(member, recovered, {
+      barrier: barriers.findLast(Boolean) ?? null,
+      ...(configuration && { configuration }),
+    });
   }
 
   give(member: MemberSlot, input: Input): void {
@@ -88,7 +93,17 @@ export class DiskCluster extends SteppedCluster {
     return leader;
   }
 
-  /** What this node executed so far, across restarts; without no-ops and configurations. */
+  /**
+   * Has the leader of a blank log decide its barrier and a value that `delivered` leaves out, and returns that leader. It
+   * then proposes new values at once, from slot 3 on.
+   */
+  establish(): MemberSlot {
+    const leader = this.leader();
+    this.give(leader, { kind: 'propose', request: { origin: leader, boot: 1, sequence: 0 }, value: Uint8Array.of(1) });
+    return leader;
+  }
+
+  /** What this node executed so far, across restarts; without no-ops, barriers and configurations. */
   delivered(member: MemberSlot): string[] {
     const texts: string[] = [];
     for (const { member: at, effect } of this.effects)

@@ -7,6 +7,7 @@ import {
   type MemberSlot,
   type Slot,
 } from '../../../shared/contract/cluster/ballot.ts';
+import { isBarrier } from '../../../shared/contract/cluster/barrier.ts';
 import {
   type Configuration,
   encodeConfiguration,
@@ -101,7 +102,9 @@ class Effects {
   }
 }
 
-const textOf = (holder: { readonly entry: Entry }) => Buffer.from(holder.entry.value).toString();
+export function textOf({ entry: { value } }: { readonly entry: Entry }): string {
+  return isBarrier(value) ? 'barrier' : Buffer.from(value).toString();
+}
 
 export class LoneCore {
   readonly core: PaxosCore;
@@ -200,7 +203,21 @@ export class LoneCore {
     return this;
   }
 
+  /** Makes it a leader whose barrier is decided and applied. Its log must not be blank, or it proposes none. */
+  establish(): this {
+    this.lead().sync();
+    const upTo = this.status.acceptedUpTo;
+    for (const member of this.#others) this.accepted(member, upTo);
+    this.give({ kind: 'applied', upTo });
+    return this;
+  }
+
   get #others(): MemberSlot[] {
     return this.status.peers.map(({ member }) => member);
   }
+}
+
+/** A leader that proposes new values at once, from slot 3 on. Its barrier is in slot 2. */
+export function establishedLeader(options: Partial<CoreOptions> = {}): LoneCore {
+  return new LoneCore({ decidedUpTo: 1 }, options).establish();
 }

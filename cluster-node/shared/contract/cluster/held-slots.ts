@@ -3,6 +3,7 @@
  * other members: whether a value is chosen follows only from several of these answers.
  */
 import * as z from 'zod';
+import { isBarrier } from './barrier.ts';
 import { isConfigurationValue, quorumSizesSchema } from './configuration.ts';
 
 /** The maximum number of slots in one window; a node reads at most 8 MiB for it. */
@@ -15,9 +16,9 @@ const ballot = z.number().int().min(0);
 const valueKindSchema = z.enum(['command', 'noOp', 'stopEntry']);
 export type ValueKind = z.infer<typeof valueKindSchema>;
 
-/** What a value is for, by its first byte. */
+/** What a value is for, by its first bytes. A barrier changes no data, so it counts as a no-op. */
 export function kindOfValue(value: Uint8Array): ValueKind {
-  if (value.length === 0) return 'noOp';
+  if (value.length === 0 || isBarrier(value)) return 'noOp';
   return isConfigurationValue(value) ? 'stopEntry' : 'command';
 }
 

@@ -45,6 +45,8 @@ export const diskSurveySchema = z.object({
   differsFrom: z.array(z.number().int()).optional(),
   /** The newest chosen configuration on this disk, and accepted ones. Empty: it knows only the first. */
   configurations: z.array(z.object({ configuration: configurationSchema, isChosen: z.boolean() })),
+  /** The barriers in the log, and the snapshot's latest barrier at the snapshot's slot. */
+  barriers: z.array(z.object({ slot, ballot: z.number().int() })).optional(),
   /** The first of `accepted`, decoded. */
   shown: z.array(z.object({ slot, ballot: z.number().int(), value: shownValueSchema })),
   /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */

@@ -81,7 +81,7 @@ function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
 function sayAccepted({ acceptedSlots, emptySlots }: Figures): string {
   if (acceptedSlots === 0) return 'Nothing more.';
   const [were, they] = acceptedSlots === 1 ? ['was', 'It is'] : ['were', 'They are'];
-  const gaps = emptySlots === 0 ? '' : ` No disk has a value for ${counted(emptySlots, 'slot')} in between.`;
+  const gaps = emptySlots === 0 ? '' : ` No disk has a valid value for ${counted(emptySlots, 'slot')} in between.`;
   return `${counted(acceptedSlots, 'later slot')} ${were} accepted and may have been acknowledged. ${they} kept.${gaps}`;
 }
 

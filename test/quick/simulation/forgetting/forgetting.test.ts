@@ -10,7 +10,7 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
   'does not compare when idle': 84,
 };
 /** A node has accepted what another's decided log contradicts; one against one; a read just as a partition heals. */
-const RARE_SEEDS = [101, 169, 5243];
+const RARE_SEEDS = [101, 294, 5243];
 
 describe('simulated disks that forget', () => {
   it('let no replica serve that differs, are named, and raise no false alarm', async () => {

@@ -1,6 +1,8 @@
 /** `synod-node salvage` on simulated data folders, with the results of inspect/salvage/. */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { decodeBarrier } from '../../../../cluster-node/shared/contract/cluster/barrier.ts';
+import { barrierInSnapshot } from '../../../../cluster-node/shared/formats/snapshot-format.ts';
 import {
   decodeConfiguration,
   isConfigurationValue,
@@ -56,16 +58,21 @@ export function survey(files: Files, { dataDir }: SalvageSource): DiskSurvey {
     peerMarks: knownDisksIn(files, dataDir),
     differsFrom: [],
     configurations: snapshot ? [{ configuration: decodeConfiguration(snapshot.configuration), isChosen: true }] : [],
+    barriers: [],
     shown: [],
     caughtUp: caughtUpTimes(files, dataDir, parseGenerationId(generationId ?? '').number),
     nowUnixMs: Date.now(),
     troubles: identity === null ? ['its superblock is lost'] : [],
   };
+  const inSnapshot = snapshot && barrierInSnapshot(snapshot.chunks[0] as Uint8Array, snapshot.clusterId);
+  if (inSnapshot) found.barriers?.push({ slot: snapshot.slot, ballot: inSnapshot });
   for (const { slot, ballot, value } of log?.recover(snapshot?.slot ?? 0).accepted ?? []) {
     const isChosen = slot <= chosenUpTo;
     if (isChosen) addSlot(found.chosen, slot, {});
     else addSlot(found.accepted, slot, { ballot });
     if (!isChosen) found.shown.push({ slot, ballot, value: shownValue(value) });
+    const barrier = decodeBarrier(value);
+    if (barrier !== null) found.barriers?.push({ slot, ballot: barrier.ballot });
     if (isConfigurationValue(value)) found.configurations.push({ configuration: decodeConfiguration(value), isChosen });
   }
   return found;

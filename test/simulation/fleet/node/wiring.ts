@@ -253,6 +253,7 @@ export class Wiring {
       kind: 'snapshotInstalled',
       slot: snapshot.slot,
       configuration: fetched.configuration,
+      barrier: fetched.machine.barrier,
       restFrom: from,
     });
   }

@@ -13,7 +13,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['overlooks a missing page of a promise', 88],
   ['proposes before it learned what is decided', 23],
   ['believes a notice about any ballot', 11],
-  ['counts what is decided for a leader that it has left', 480],
+  ['counts what is decided for a leader that it has left', 1278],
   ['proposes past a stop entry', 25],
   ['counts a learner as a voter', 23],
   ['counts by the quorums of the configuration before', 23],

@@ -52,6 +52,15 @@ describe('the log that a recovery makes of several disks', () => {
     expect(plan(first, second)).toMatchObject(expected);
   });
 
+  it("leaves out a deposed leader's entries after a barrier on any disk", () => {
+    const deposed = disk(1, '1..2', { accepted: [{ from: 3, upTo: 9, ballot: 5 }] });
+    const barriers = [{ slot: 4, ballot: 7 }];
+    const next = disk(2, '1..2', { accepted: [one(4, 7), one(6, 7)], barriers });
+    expect(plan(deposed, next)).toMatchObject({ takes: ['1..3', '4..4,6..6'], empty: '5..5', upTo: 6 });
+    const caughtUp = disk(1, '1..5', { accepted: [{ from: 6, upTo: 9, ballot: 5 }], barriers });
+    expect(plan(caughtUp)).toMatchObject({ takes: ['1..5'], empty: '', upTo: 5 });
+  });
+
   it('ends before a chosen slot whose value no disk has', () => {
     const damaged = disk(1, '1..4,6..9', { accepted: [one(10, 9)], damaged: [one(5, 9)], isWhole: false });
     expect(plan(damaged)).toMatchObject({ takes: ['1..4'], chosenUpTo: 4, upTo: 4, knownUpTo: 9 });

@@ -2,7 +2,8 @@
  * Combines what several disks of one generation hold into one log. Pure.
  *
  * It is phase 1 of Paxos with whatever acceptors are left: the newest snapshot, then for each slot a value that some
- * disk knows as chosen, or else the one with the highest ballot. If the disks are a quorum, nothing chosen is lost.
+ * disk knows as chosen, or else the one with the highest ballot, unless a barrier shows that it is a deposed leader's
+ * leftover. If the disks are a quorum, nothing chosen is lost.
  * If a slot is known as chosen and no disk has its value, the log ends before it: later writes were executed on a state
  * that nobody has any more.
  */
@@ -30,6 +31,7 @@ export interface SalvagedDisk {
     | 'damaged'
     | 'isWhole'
     | 'configurations'
+    | 'barriers'
     | 'mark'
     | 'peerMarks'
     | 'differsAt'
@@ -42,7 +44,7 @@ export interface SalvagePlan<Disk> {
   readonly base: Disk | null;
   /** The slots whose values are read from each disk. */
   readonly takes: ReadonlyMap<Disk, readonly SlotRange[]>;
-  /** Slots between accepted values for which no disk has anything. They become no-ops. */
+  /** Slots between accepted values for which the disks have nothing, or only leftovers. They become no-ops. */
   readonly empty: readonly SlotRange[];
   /** Every slot up to this one has its chosen value. */
   readonly chosenUpTo: Slot;
@@ -57,6 +59,8 @@ export interface SalvagePlan<Disk> {
   /** The disks that are left out for that reason. */
   readonly unused: readonly Unused<Disk>[];
 }
+
+type Accepted = DiskSurvey['accepted'];
 
 export interface Choice {
   /** Member slots whose disks give way where logs differ and no majority has taken a side. */
@@ -87,7 +91,9 @@ function combine<Disk extends SalvagedDisk>(
   const slotOf = (disk: Disk | null) => disk?.survey.snapshot?.slot ?? 0;
   const base = disks.reduce<Disk | null>((best, disk) => (slotOf(disk) > slotOf(best) ? disk : best), null);
   const knownUpTo = Math.max(0, ...disks.map(({ survey }) => survey.chosenUpTo));
-  const last = Math.max(knownUpTo, ...disks.map(({ survey }) => survey.accepted.at(-1)?.upTo ?? 0));
+  const barriers = disks.flatMap(({ survey }) => survey.barriers ?? []);
+  const accepted = new Map(disks.map((disk) => [disk, withoutLeftovers(disk.survey.accepted, barriers)]));
+  const last = Math.max(knownUpTo, ...[...accepted.values()].map((ranges) => ranges.at(-1)?.upTo ?? 0));
   const takes = new Map<Disk, SlotRange[]>(disks.map((disk) => [disk, []]));
   const empty: SlotRange[] = [];
   let chosenUpTo = slotOf(base);
@@ -95,7 +101,7 @@ function combine<Disk extends SalvagedDisk>(
   for (; slot <= last; slot++) {
     const at = slot;
     const sure = disks.find(({ survey }) => rangeOf(survey.chosen, at) !== undefined);
-    const source = sure ?? highestAccepted(disks, { slot, isChosen: slot <= knownUpTo });
+    const source = sure ?? highestAccepted(accepted, { slot, isChosen: slot <= knownUpTo });
     if (source === undefined && slot <= knownUpTo) break;
     addSlot((source && takes.get(source)) ?? empty, slot, {});
     if (sure !== undefined && chosenUpTo === slot - 1) chosenUpTo = slot;
@@ -104,11 +110,23 @@ function combine<Disk extends SalvagedDisk>(
   return { base, takes, empty, chosenUpTo, upTo: slot - 1, knownUpTo, isComplete };
 }
 
+/** Cuts each range off after the first barrier of a higher ballot, as `isLeftover` of paxos/rules.ts does. */
+function withoutLeftovers(accepted: Accepted, barriers: NonNullable<DiskSurvey['barriers']>): Accepted {
+  return accepted.flatMap((range) => {
+    const upTo = barriers.reduce(
+      (end, { slot, ballot }) => (range.ballot < ballot ? Math.min(end, slot) : end),
+      range.upTo,
+    );
+    return upTo < range.from ? [] : { ...range, upTo };
+  });
+}
+
 function highestAccepted<Disk extends SalvagedDisk>(
-  disks: readonly Disk[],
+  accepted: ReadonlyMap<Disk, Accepted>,
   { slot, isChosen }: { slot: Slot; isChosen: boolean },
 ): Disk | undefined {
-  const ballotOf = (disk: Disk | undefined) => (disk && rangeOf(disk.survey.accepted, slot)?.ballot) ?? 0;
+  const disks = [...accepted.keys()];
+  const ballotOf = (disk: Disk | undefined) => (disk && rangeOf(accepted.get(disk) ?? [], slot)?.ballot) ?? 0;
   const best = disks.reduce<Disk | undefined>(
     (one, other) => (ballotOf(other) > ballotOf(one) ? other : one),
     undefined,

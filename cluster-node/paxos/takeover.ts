@@ -1,0 +1,99 @@
+/**
+ * What a new leader proposes before any new value: the entries that phase 1 found, and then its barrier. Once the barrier
+ * is decided, every proposal of an earlier leader has been decided or never will be.
+ */
+import { digestOf } from '../shared/basics/digest.ts';
+import type { Ballot, MemberSlot, Slot } from '../shared/contract/cluster/ballot.ts';
+import { encodeBarrier } from '../shared/contract/cluster/barrier.ts';
+import { hasServed } from '../shared/contract/cluster/generation.ts';
+import type { Entry } from '../shared/contract/cluster/peer.ts';
+import type { CoreOptions } from './interface.ts';
+import type { Membership } from './membership.ts';
+import type { Outbox } from './outbox.ts';
+import type { Peers } from './peers.ts';
+import type { ReplicaLog } from './replica-log.ts';
+import type { PaxosRules } from './rules.ts';
+
+interface Parts {
+  readonly out: Outbox;
+  readonly log: ReplicaLog;
+  readonly peers: Peers;
+  readonly membership: Membership;
+  readonly rules: PaxosRules;
+  readonly options: CoreOptions;
+}
+
+export class Takeover {
+  /** Phase 1 found accepted values up to here; earlier leaders may have answered clients for any of them. */
+  readonly recoveredUpTo: Slot;
+  /**
+   * What phase 1 found ends with a stop entry. The next configuration may have decided more after it, under a lower
+   * ballot, which this leader does not take over: so it cannot tell what a read must see.
+   */
+  readonly endsWithStop: boolean;
+  readonly #ballot: Ballot;
+  #unproposed: readonly Entry[];
+  /** 0 until the barrier is queued. */
+  #barrierSlot: Slot = 0;
+  readonly #parts: Parts;
+
+  constructor(parts: Parts, ballot: Ballot, recovered: readonly Entry[]) {
+    this.#parts = parts;
+    this.#ballot = ballot;
+    this.#unproposed = recovered;
+    this.recoveredUpTo = parts.log.decidedUpTo + recovered.length;
+    const last = recovered.at(-1);
+    this.endsWithStop = last !== undefined && parts.membership.successorIn(last.value) !== null;
+    this.queueIdleBarrier();
+  }
+
+  /** The last slot of the takeover. */
+  get upTo(): Slot {
+    return Math.max(this.recoveredUpTo, this.#barrierSlot);
+  }
+
+  get unproposedSlots(): number {
+    return this.#unproposed.length;
+  }
+
+  get allowsNewValues(): boolean {
+    const { log, rules } = this.#parts;
+    return rules.mayProposeNew(log.decidedUpTo, this.#barrierSlot);
+  }
+
+  /**
+   * Without a new value, the barrier is queued only if taking its slot can do no harm. The first entry of a generation
+   * supersedes the previous generation. And if a disk has forgotten decided slots, an absent voter may still have them.
+   */
+  queueIdleBarrier(): void {
+    const { out, peers, membership, options } = this.#parts;
+    if (this.#barrierSlot > 0 || !hasServed(this.recoveredUpTo, { slot: options.seedSlot ?? 0 })) return;
+    const isKnownNotAhead = (voter: MemberSlot) =>
+      peers.isPresent(voter, out.nowMs) && (peers.get(voter)?.decidedUpTo ?? 0) <= this.recoveredUpTo;
+    if (membership.quorums.members.every(isKnownNotAhead)) this.queueBarrier();
+  }
+
+  /** Queues the barrier, unless it is queued already. */
+  queueBarrier(): void {
+    const { rules, options } = this.#parts;
+    if (this.#barrierSlot > 0 || !rules.needsBarrier(this.endsWithStop)) return;
+    const ballot = this.#ballot;
+    const value = encodeBarrier({ generationKey: options.generationKey ?? 0, ballot });
+    this.#barrierSlot = this.recoveredUpTo + 1;
+    this.#unproposed = [...this.#unproposed, { slot: this.#barrierSlot, ballot, value, digest: digestOf(value) }];
+  }
+
+  /** Removes the next batch from the queue. */
+  take(maxSlots: number): readonly Entry[] {
+    let bytes = 0;
+    let count = 0;
+    for (const { value } of this.#unproposed) {
+      bytes += value.length;
+      if (count >= maxSlots || (count > 0 && bytes > this.#parts.options.maxBatchBytes)) break;
+      count += 1;
+    }
+    const entries = this.#unproposed.slice(0, count);
+    this.#unproposed = this.#unproposed.slice(count);
+    return entries;
+  }
+}
