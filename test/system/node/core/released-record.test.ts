@@ -1,11 +1,11 @@
-/** The recorder of 0.4.0 writes a flight record. This release reads all of it, continues it, and finds its incidents. */
+/** The recorder of a release writes a flight record. This release reads all of it, continues it, and finds its incidents. */
 import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readRecording } from '../../../../cluster-node/monitoring/recorder/read.ts';
 import type { Recorder } from '../../../../cluster-node/monitoring/recorder/recorder.ts';
-import { AgedNode } from '../../../fixtures/aged/aged-node.ts';
+import { AgedNode, THIRTEEN_MONTHS_MS } from '../../../fixtures/aged/aged-node.ts';
 import { SLOTS } from '../../../fixtures/aged/calm-sample.ts';
 import { TEN_INCIDENTS } from '../../../fixtures/aged/incidents.ts';
 import { searchingConsole } from '../../../fixtures/aged/searching-console.ts';
@@ -48,4 +48,33 @@ it('opens a flight record of 0.4.0 with nothing lost', { timeout: 120_000 }, asy
       expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
   }
   expect(await search()).toEqual(expected);
+});
+
+it('opens 13 months that 0.5.0 has recorded, with the detail around problems', { timeout: 120_000 }, async () => {
+  const source = join(dirname(releasedBundle(COMMIT_OF['0.5.0'])), 'cluster-node/monitoring/recorder');
+  const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof Recorder };
+  const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readRecording };
+  const incidents = TEN_INCIDENTS.slice(0, 3);
+  const life = { createdAtUnixMs: nowUnixMs - THIRTEEN_MONTHS_MS, nowUnixMs, incidents, fillsTiers: false };
+  const whole = { fromUnixMs: 0, toUnixMs: nowUnixMs, withTraffic: true };
+  const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'released-record-')));
+  for (const [at, dataDir] of dataDirs.entries()) {
+    await new AgedNode(dataDir, at + 1, { ...life, recorderClass: writer.Recorder }).runUntil(nowUnixMs);
+    // Only the compressed copies have the seconds of the incidents.
+    for (const file of globSync(join(dataDir, 'recorder/{seconds,tens}-*'))) rmSync(file);
+  }
+  const found = await searchingConsole(dataDirs, life).search();
+  expect(found.map(({ kind, isApproximate = false }) => [kind, isApproximate])).toEqual([
+    ['slowCommits', false],
+    ['writesStopped', false],
+    ['nodeDown', false],
+  ]);
+
+  const [dataDir = ''] = dataDirs;
+  const { samples } = await reader.readRecording(dataDir, whole);
+  expect(samples.length).toBeGreaterThan(THIRTEEN_MONTHS_MS / (60 * MINUTE_MS));
+  await new AgedNode(dataDir, 1, { ...life, createdAtUnixMs: nowUnixMs }).runUntil(nowUnixMs + MINUTE_MS);
+  // After a downgrade, 0.5.0 reads the continued record too.
+  for (const read of [readRecording, reader.readRecording])
+    expect((await read(dataDir, whole)).samples.slice(0, -1)).toEqual(samples);
 });

@@ -2,10 +2,17 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
+import { Writer } from '../../../../electron/cli/demo/writer.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
-import { BEFORE_LOG_REPORTS, COMMIT_OF, releasedBundle, hasReleased } from '../../../fixtures/released-bundle.ts';
+import {
+  BEFORE_LOG_REPORTS,
+  hasReleased,
+  PREVIOUS_RELEASE,
+  releasedBundle,
+} from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
+import { leadInTurn } from '../lead-in-turn.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
 
@@ -88,38 +95,41 @@ it.runIf(hasReleased())(
   },
 );
 
-it.runIf(hasReleased()).for([COMMIT_OF['0.2.0'], COMMIT_OF['0.3.0'], COMMIT_OF['0.4.0']])(
-  'each node leads while those of %s are replaced',
-  async (release) => {
-    cluster = await createTestCluster(3);
-    const mixed = cluster;
-    const released = releasedBundle(release);
-    if (release === COMMIT_OF['0.4.0'])
-      for (const node of mixed.nodes) node.editConfig((config) => Object.assign(config, { recordChanges: true }));
-    for (const node of mixed.nodes) node.start(node.configPath, released);
-    const acknowledged = new Map<string, string>();
-    for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
-      await mixed.level();
-      await upgraded.kill();
-      upgraded.start();
-      await mixed.level();
+// The releases between these two are in ../earlier-releases.test.ts.
+it.runIf(hasReleased()).for(['0.2.0', '0.5.0'] as const)('each node leads while those of %s are replaced', leadInTurn);
+
+it.runIf(hasReleased())('the previous release is upgraded and downgraded again under load', async () => {
+  const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+  const mixed = await createTestCluster(3, { snapshotRule, recordChanges: true });
+  cluster = mixed;
+  const previous = releasedBundle(PREVIOUS_RELEASE);
+  for (const node of mixed.nodes) node.start(node.configPath, previous);
+  await mixed.level();
+  const clients = mixed.clients();
+  const writer = new Writer(clients).start(24);
+  try {
+    for (const bundle of [nodeBundle, previous]) {
+      // Each release starts from a snapshot that the other has written.
+      const slot = Math.max(...(await Promise.all(mixed.nodes.map(async (node) => (await node.ready()).appliedUpTo))));
+      for (const node of mixed.nodes)
+        await until('a snapshot', async () => (await node.sample()).snapshotSlot > slot, 60_000);
       for (const node of mixed.nodes) {
-        await until(`${node.member.name} to lead`, async () => {
-          const leader = await mixed.leader();
-          if (leader === node) return true;
-          await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
-          return false;
-        });
-        const key = `${at}/${node.member.name}`;
-        const client = mixed.client(upgraded);
-        await client.put(key, 'kept', 30_000).finally(() => client.close());
-        acknowledged.set(key, 'kept');
+        await node.kill();
+        node.start(node.configPath, bundle);
+        await node.ready();
+        await writer.progress(100, 60_000);
       }
-      expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
-      for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
     }
-  },
-);
+  } finally {
+    await writer.stop();
+    for (const client of clients) client.close();
+  }
+  expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+  for (const node of mixed.nodes) {
+    expect(node.log).not.toMatch(/differs|diverged|older copy/i);
+    expect(await mixed.missingWrites(node, writer.acknowledged)).toEqual([]);
+  }
+});
 
 /** Everybody accepts writes whose acceptance the leader never hears of; then all are killed. */
 async function leaveUndecided(of: TestCluster): Promise<void> {
