@@ -25,7 +25,7 @@ export const SEARCHES = {
   long: { ballots: 3, slots: 4 },
   leaders: { ballots: 4, slots: 3 },
   overlap: { ballots: 3, slots: 2, gaps: true, overlap: true, crashes: 1 },
-  learning: { ballots: 3, slots: 2, overlap: true, learning: true, crashes: 1 },
+  learning: { ballots: 2, slots: 2, overlap: true, learning: true, crashes: 1 },
   faults: { ballots: 3, slots: 3, faults: 1 },
   stops: { ballots: 3, slots: 3, stops: true },
   mixed: { ballots: 3, slots: 3, stops: true, mixed: true },

@@ -78,7 +78,7 @@ export function supersedes(other: string, own: string): boolean {
 
 /**
  * Whether a generation has served, as far as this node knows. Only then does it supersede earlier ones. The log is the
- * record of that: a write is acknowledged only after it was decided, and only a client's request fills the slot after the seed's.
+ * record of that: a write is acknowledged only after it was decided, and only a client's request causes an entry after the seed's slot.
  */
 export function hasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {
   return decidedUpTo > (seed?.slot ?? 0);
