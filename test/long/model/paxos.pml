@@ -32,7 +32,7 @@ mtype = { NO_OP, WRITE, BARRIER, STOP };
 #define isSuccessor(inForce) (OFF_isSuccessor || inForce == 1)
 #define isLast(isStop) (!OFF_isLast && (isStop))
 #define mayAccept(promised, ballot) (OFF_mayAccept || ballot >= promised)
-#define binding(known, reported) (OFF_binding -> (known == 0 && reported > 0) : reported > known)
+#define binding(known, reported) (reported > 0 && (known == 0 || (OFF_binding -> reported < known : reported > known)))
 #define mustLearnFirst(reported, here) (!OFF_mustLearnFirst && reported > here)
 #define mayHide(lost, intact) (!OFF_mayHide && intact < lost)
 #define countsAsAccepted(accepted, ballot) (OFF_countsAsAccepted -> accepted > 0 : accepted == ballot)

@@ -26,6 +26,7 @@ export const SEARCHES = {
   leaders: { ballots: 4, slots: 3 },
   overlap: { ballots: 3, slots: 2, gaps: true, overlap: true, crashes: 1 },
   learning: { ballots: 2, slots: 2, overlap: true, learning: true, crashes: 1 },
+  catchUp: { ballots: 3, slots: 2, learning: true, crashes: 1 },
   faults: { ballots: 3, slots: 3, faults: 1 },
   stops: { ballots: 3, slots: 3, stops: true },
   mixed: { ballots: 3, slots: 3, stops: true, mixed: true },
