@@ -125,6 +125,23 @@ test("a write is abandoned at its client's deadline, and waits for its result un
   expect(await Promise.all(results)).toEqual([result, result]);
 });
 
+test('a later deadline still counts after an earlier one has passed', async () => {
+  const { pending, read, pass, ends } = started();
+  for (const timeoutMs of [100, 300]) read(timeoutMs);
+  pass(100);
+  pass(200);
+  pending.refused(1, 'busy');
+  expect(await ends()).toEqual(['timeout', 'timeout']);
+});
+
+test('no sequence number is used twice, or the machine would skip a write as a duplicate', () => {
+  const { node, pending, read } = started();
+  read(1000, 750);
+  pending.readTaken();
+  pending.refused(1, 'noLeader');
+  expect([...node.asked, pending.next().sequence]).toEqual([1, 2, 3]);
+});
+
 test('the oldest waiting write holds back the acknowledged sequence, whatever ends after it', () => {
   const { pending, write, read } = started();
   read();
