@@ -1,5 +1,6 @@
 /** Leases, and the locks and elections that are built on them. Keys, names and values are in the form of `keyText`. */
 import * as z from 'zod';
+import { revokeUnchangedCall } from '../../cluster-node/shared/contract/clients/console-writes.ts';
 import {
   leaseIdSchema,
   leaseSchema,
@@ -40,13 +41,15 @@ export type LockList = z.infer<typeof lockListSchema>;
 
 const leaseRequestSchema = nowSchema.extend({ lease: leaseIdSchema });
 export type LeaseRequest = z.infer<typeof leaseRequestSchema>;
+/** The consent to a revocation: the state that its preview showed. */
+const planSchema = revokeUnchangedCall.request.pick({ generation: true, attachedUpTo: true });
 const leaseReadSchema = readSchema.extend({
   /** null: there is no such lease. */
   found: leaseSchema.nullable(),
   /** Those that it holds or waits for. */
   locks: z.array(lockSchema),
-  /** What revoking it would do, in sentences. */
-  revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()) }),
+  /** What revoking it would do, in sentences. Nodes before 0.6.0 cannot check a `plan`, so there is none. */
+  revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema.optional() }),
 });
 export type LeaseRead = z.infer<typeof leaseReadSchema>;
 
@@ -54,6 +57,8 @@ const leaseRevokeSchema = changeSchema.omit({ key: true }).extend({
   lease: leaseIdSchema,
   /** Must repeat the id. */
   confirmLease: z.string(),
+  /** That of the preview. Without it, the lease is revoked whatever keys it has. */
+  plan: planSchema.optional(),
 });
 export type LeaseRevoke = z.infer<typeof leaseRevokeSchema>;
 
@@ -63,7 +68,7 @@ export const leaseCalls = {
   /** In the order in which they were granted, each with one of its keys. `text` is in the id or in a key. */
   list: call.input(windowSchema).output(leaseListSchema),
   get: call.input(leaseRequestSchema).output(leaseReadSchema),
-  /** Deletes its keys. `changeUnknown`: it may have happened. */
+  /** Deletes its keys. `consentOutdated`: it has gained a key since the preview. `changeUnknown`: it may have happened. */
   revoke: call.input(leaseRevokeSchema).output(keyChangedSchema),
   ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */

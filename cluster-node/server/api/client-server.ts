@@ -39,6 +39,7 @@ import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
 import { inspectionMethods } from './inspection/inspection-service.ts';
 import { revokeGrantedMethod } from './revoke-granted.ts';
+import { revokeUnchangedMethod } from './revoke-unchanged.ts';
 import { writeUnchangedMethod } from './write-unchanged.ts';
 import { kvMethods, type RequestLimits } from './kv-service.ts';
 import { keepAliveMethods, leaseMethods } from './lease-service.ts';
@@ -156,6 +157,7 @@ export function createClientServer(
       ...inspectionMethods(port),
       writeUnchangedMethod(port, bounds),
       revokeGrantedMethod(port),
+      revokeUnchangedMethod(port),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([

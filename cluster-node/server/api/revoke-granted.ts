@@ -46,8 +46,10 @@ function leasesGrantedBy(port: NodePort, by: string): number {
   return [...grantorsNamed(port, by).keys()].reduce((sum, one) => sum + leaseCountOf(port, one), 0);
 }
 
-const hasNewKeys = (lease: Readonly<HeldLease>, { attachedUpTo = Infinity }: RevokeGranted) =>
-  lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
+export const hasNewKeys = (
+  lease: Readonly<HeldLease>,
+  { attachedUpTo = Infinity }: Pick<RevokeGranted, 'attachedUpTo'>,
+) => lease.keys.size > 0 && lease.attachedUpTo > attachedUpTo;
 
 /** Checks the batch again in a reserved slot: until then, clients can attach keys, renew a lease or reuse its ID. */
 async function revoke(

@@ -89,7 +89,13 @@ export const leaseCommands = [
       const { lease, keys } = found;
       const preview = { title: `Revoke lease ${lease}`, ...revocation, refusals: [], keys };
       await agreeToPreview(given, preview, { more: keys.slice(0, 10).map((key) => `     deletes: ${key}`) });
-      const order = { clusterId: where.clusterId, lease, confirmLease: lease, why: given.why ?? null };
+      const order = {
+        clusterId: where.clusterId,
+        lease,
+        confirmLease: lease,
+        plan: revocation.plan,
+        why: given.why ?? null,
+      };
       const { revision } = await answered(client, where.clusterId, () => client.leases.revoke(order));
       printResult(given, { revision }, () => `Lease ${lease} was revoked at revision ${revision}.`);
     },

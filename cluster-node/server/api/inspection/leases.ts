@@ -32,7 +32,10 @@ const PER_STEP = 1000;
 /** Beyond this, an answer lists the holders and only counts those who wait. */
 const QUEUE_BYTES = 512 * 1024;
 
-export function* listLeases(port: Port, request: InspectionRequest<'Leases'>): Steps<InspectionAnswer<'Leases'>> {
+export function* listLeases(
+  port: Port & Pick<NodePort, 'generation'>,
+  request: InspectionRequest<'Leases'>,
+): Steps<InspectionAnswer<'Leases'>> {
   const { text, offset, limit } = request;
   const { leases: all } = port.machine;
   const matches = matcherOf(text);
@@ -57,7 +60,7 @@ export function* listLeases(port: Port, request: InspectionRequest<'Leases'>): S
     }
     if (++work % PER_STEP === 0) yield;
   }
-  return { revision: port.machine.revision, total, leases };
+  return { revision: port.machine.revision, generation: port.generation, total, leases };
 }
 
 export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Steps<InspectionAnswer<'Locks'>> {

@@ -1,6 +1,6 @@
 /** Changes that etcd's API cannot express. These methods need root, answer in JSON, and log only entries that 0.4.0 can execute. */
 import * as z from 'zod';
-import { grantorFilterSchema } from './inspection.ts';
+import { grantorFilterSchema, leaseIdSchema } from './inspection.ts';
 
 const count = z.number().int().min(0);
 
@@ -47,3 +47,19 @@ export const revokeGrantedCall = {
 } as const;
 export type RevokeGranted = z.infer<typeof revokeGrantedCall.request>;
 export type RevokedLeases = z.infer<typeof revokeGrantedCall.answer>;
+
+/** Revokes one lease, unless it has gained a key since a preview. Nodes before 0.6.0 lack this method. */
+export const revokeUnchangedCall = {
+  path: '/synod.Console/RevokeUnchanged',
+  request: z.object({
+    lease: leaseIdSchema,
+    generation: count,
+    /** The lease stays if it gained a key after this revision. */
+    attachedUpTo: count,
+    /** Lets a follower accept the request. Unlike the leader, it misses a key that is attached while it forwards. */
+    mayForward: z.boolean(),
+  }),
+  /** `revision` null: the lease stays, because it has gained a key or the generation differs. */
+  answer: z.object({ revision: count.nullable() }),
+} as const;
+export type RevokeUnchanged = z.infer<typeof revokeUnchangedCall.request>;

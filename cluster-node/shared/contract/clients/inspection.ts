@@ -256,7 +256,8 @@ export const inspections = {
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
-    answer: z.object({ revision: count, total: count, leases: z.array(leaseSchema) }),
+    /** Nodes that lack `RevokeUnchanged` omit the generation. */
+    answer: z.object({ revision: count, generation: count.optional(), total: count, leases: z.array(leaseSchema) }),
   },
   /** Sorted by name. `text` is in the name, or with `isWholeName` is the name. `lease`: only those that this lease holds or waits for. */
   Locks: {

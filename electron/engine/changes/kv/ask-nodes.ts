@@ -91,10 +91,15 @@ export async function askNodes<T>(
 /** For a request that only the leader accepts. A node may become the leader after it was asked, so each is asked twice. */
 export const askLeader: typeof askNodes = (nodes, question) =>
   askNodes(nodes, question).catch((error: unknown) => {
-    const cause = error instanceof FailureError ? error.cause : null;
-    if (cause instanceof EtcdCallError && cause.refusal === 'notLeader') return askNodes(nodes, question);
+    if (refusalBehind(error) === 'notLeader') return askNodes(nodes, question);
     throw error;
   });
+
+/** The node's refusal that made `askNodes` fail. undefined: it failed for another reason. */
+export function refusalBehind(error: unknown): EtcdCallError['refusal'] {
+  const cause = error instanceof FailureError ? error.cause : null;
+  return cause instanceof EtcdCallError ? cause.refusal : undefined;
+}
 
 interface Failed {
   readonly way: ClientWay;

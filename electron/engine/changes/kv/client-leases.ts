@@ -7,10 +7,9 @@ import type {
   RevocationQuestion,
   RevocationStep,
 } from '../../../contract/client-leases.ts';
-import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askLeader, askNodes } from './ask-nodes.ts';
+import { askLeader, askNodes, refusalBehind } from './ask-nodes.ts';
 import { textOfRaw } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
@@ -108,8 +107,7 @@ export async function revocationStep(
 }
 
 function causeOf(error: unknown, cluster: string): FailureFacts {
-  const cause = error instanceof FailureError ? error.cause : null;
-  if (!(cause instanceof EtcdCallError) || cause.refusal !== 'notLeader') return failureOf(error);
+  if (refusalBehind(error) !== 'notLeader') return failureOf(error);
   return {
     kind: 'noAnswer',
     message: `The leader of ${cluster}, which checks the leases, could not be reached.`,

@@ -22,7 +22,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { newId } from '../../state/store/ids.ts';
-import { askNodes, type NodesToAsk } from './ask-nodes.ts';
+import { askNodes, type NodesToAsk, refusalBehind } from './ask-nodes.ts';
 import { rawOf, textOfRaw } from './key-forms.ts';
 import { answeredBy, type DataParts } from './nodes-to-ask.ts';
 
@@ -32,12 +32,15 @@ const MOST_LOCKS = 10;
 const CLIENTS_WITHIN_MS = 1000;
 /** Keys that the audit names. */
 const RECORDED_KEYS = 5;
+const UNCHECKED =
+  'Until the nodes are upgraded, keys that are attached to the lease after this preview are also deleted.';
 
 export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<LeaseList> {
   const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
     client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
   );
-  return { ...answeredBy(member), ...value, leases: value.leases.map(shownLease) };
+  const { revision, total, leases } = value;
+  return { ...answeredBy(member), revision, total, leases: leases.map(shownLease) };
 }
 
 export async function listLocks(parts: DataParts, asked: LockWindow): Promise<LockList> {
@@ -80,14 +83,17 @@ export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<L
     .toSorted((a, b) => isHeld(b) - isHeld(a))
     .slice(0, MOST_LOCKS)
     .map(shownLock);
-  const revocation =
-    found === null ? { runs: [], warnings: [] } : revocationOf(found, locks, value[1].total - locks.length);
-  return { ...answeredBy(member), revision: value[0].revision, found, locks, revocation };
+  const { revision, generation } = value[0];
+  const read = { ...answeredBy(member), revision, found, locks };
+  if (found === null) return { ...read, revocation: { runs: [], warnings: [] } };
+  const { runs, warnings } = revocationOf(found, locks, value[1].total - locks.length);
+  if (generation === undefined) return { ...read, revocation: { runs, warnings: [...warnings, UNCHECKED] } };
+  return { ...read, revocation: { runs, warnings, plan: { generation, attachedUpTo: revision } } };
 }
 
 export async function revokeLease(
   parts: DataParts,
-  { clusterId, lease, confirmLease, why }: LeaseRevoke,
+  { clusterId, lease, confirmLease, plan, why }: LeaseRevoke,
 ): Promise<{ revision: number }> {
   if (confirmLease !== lease)
     throw new FailureError({
@@ -102,9 +108,15 @@ export async function revokeLease(
   let revision = 0;
   await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
     const check = 'Once the cluster has a quorum, check whether the lease still exists. Revoking it again is safe.';
-    const { value, isRepeated } = await askNodes({ ...nodes, mayChange: true, check }, (client) =>
-      revoke(client, lease),
-    );
+    const ask = (mayForward: boolean) =>
+      askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
+    // Only the leader checks atomically, but it may be out of this computer's reach, or run an older release.
+    const { value, isRepeated } = await ask(false).catch((error: unknown) => {
+      const refusal = refusalBehind(error);
+      if (refusal === 'notLeader' || refusal === 'unknownMethod') return ask(true);
+      throw error;
+    });
+    if (value.revision === null) throw outdated(lease, nodes.cluster);
     if (value.wasGone && !isRepeated) throw ended(lease);
     ({ revision } = value);
     const names = found.keys.slice(0, RECORDED_KEYS).join(', ') + (found.keyCount > RECORDED_KEYS ? ', …' : '');
@@ -115,14 +127,29 @@ export async function revokeLease(
   return { revision };
 }
 
-async function revoke(client: EtcdClient, lease: string): Promise<{ revision: number; wasGone: boolean }> {
+/** `revision` null: the lease stays, because the plan is outdated. */
+async function revoke(
+  client: EtcdClient,
+  { lease, plan, mayForward }: Pick<LeaseRevoke, 'lease' | 'plan'> & { mayForward: boolean },
+): Promise<{ revision: number | null; wasGone: boolean }> {
   try {
-    return { revision: await client.revokeLease(leaseIdOf(lease)), wasGone: false };
+    const revoked = plan
+      ? client.revokeUnchanged({ ...plan, lease, mayForward })
+      : client.revokeLease(leaseIdOf(lease));
+    return { revision: await revoked, wasGone: false };
   } catch (error) {
     if (!(error instanceof EtcdCallError) || error.refusal !== 'leaseNotFound') throw error;
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     return { revision: Number(header?.revision), wasGone: true };
   }
+}
+
+function outdated(lease: string, cluster: string): FailureError {
+  return new FailureError({
+    kind: 'consentOutdated',
+    message: `Lease ${lease} was not revoked. Since the preview, keys were attached to it, or ${cluster} was restored or recovered.`,
+    nextStep: 'Revoke the lease again for a new preview. If a client keeps attaching keys, stop or block it first.',
+  });
 }
 
 function ended(lease: string): FailureError {

@@ -8,6 +8,8 @@ import {
   type RevokedLeases,
   type RevokeGranted,
   revokeGrantedCall,
+  type RevokeUnchanged,
+  revokeUnchangedCall,
   writeUnchangedCall,
   type WrittenKeys,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
@@ -135,6 +137,12 @@ export class EtcdClient {
   async revokeGranted(request: RevokeGranted): Promise<RevokedLeases> {
     const { path, answer } = revokeGrantedCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
+  }
+
+  /** Returns the revision after its keys were deleted. null: it stays. Refused with `notLeader` or `unknownMethod`. */
+  async revokeUnchanged(request: RevokeUnchanged): Promise<number | null> {
+    const { path, answer } = revokeUnchangedCall;
+    return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request))))).revision;
   }
 
   /** Returns the id of the new lease. */

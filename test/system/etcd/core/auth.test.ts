@@ -18,6 +18,7 @@ import {
 } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   revokeGrantedCall,
+  revokeUnchangedCall,
   writeUnchangedCall,
 } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { adminContentOf, etcdAuthOf } from '../../../../cluster-node/kv/admin/etcd-auth.ts';
@@ -99,7 +100,7 @@ test('only root learns who changed keys, or anything else that consoles ask', as
   };
   expect(await ask(inspectionPath('Changes'), 'root')).toContain('b/1');
   const reads = (Object.keys(inspections) as Inspection[]).map(inspectionPath);
-  for (const path of [...reads, writeUnchangedCall.path, revokeGrantedCall.path]) {
+  for (const path of [...reads, writeUnchangedCall.path, revokeGrantedCall.path, revokeUnchangedCall.path]) {
     expect(await ask(path, 'alice')).toBe(denied.message);
     expect(await ask(path, null)).toBe('etcdserver: user name is empty');
   }

@@ -2,11 +2,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { LEASE_GRANTORS_FILE } from '../../../../cluster-node/storage/notes.ts';
 import { runRevocation } from '../../../../electron/contract/client-leases.ts';
 import { runUndo } from '../../../../electron/contract/key-undo.ts';
 import { putting } from '../../../../electron/engine/changes/kv/guarded-change.ts';
 import { nodeBundle } from '../../../fixtures/built.ts';
+import { failOverTo } from '../../../fixtures/crash/partition.ts';
 import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
@@ -17,6 +19,7 @@ vi.setConfig({ testTimeout: 180_000 });
 const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
 const by = '127.0.0.1';
 type Console = Awaited<ReturnType<typeof dataConsole>>;
+type Way = Console['ways'][number];
 
 async function restart(cluster: TestCluster, nodes: TestNode[], bundle = nodeBundle) {
   await Promise.all(nodes.map((node) => node.kill()));
@@ -143,4 +146,52 @@ it('keeps a lease that gained a key after the preview, even if the next leader l
     plan: { total: 1025 },
     keys: ['late'],
   });
+});
+
+it.runIf(hasReleased())('revokes one lease as previewed, with or without the leader, and beside 0.5.0', async () => {
+  const cluster = await createTestCluster(3);
+  onTestFinished(() => cluster.close());
+  const older = cluster.node(3);
+  for (const node of cluster.nodes)
+    node.start(node.configPath, node === older ? releasedBundle(COMMIT_OF['0.5.0']) : nodeBundle);
+  const {
+    ways,
+    clients: [client],
+    leases,
+  } = await dataConsole(cluster);
+  const [first, second, third] = ways.splice(0) as [Way, Way, Way];
+  const attach = (key: string, lease: bigint) =>
+    client.txn({
+      compare: [],
+      success: [putting({ key: Buffer.from(key), value: Buffer.from('v'), lease })],
+      failure: [],
+    });
+  const preview = async (id: bigint) => {
+    const lease = leaseText(id);
+    const { plan, warnings } = (await leases.get({ clusterId, lease, asKnownBy: null })).revocation;
+    return { warnings, revoke: () => leases.revoke({ clusterId, lease, confirmLease: lease, plan, why: null }) };
+  };
+  for (const [leader, reachable] of [
+    [1, [second, first]],
+    [1, [second]],
+    [3, [second, third]],
+  ] as const) {
+    await failOverTo(cluster, cluster.node(leader));
+    await cluster.level();
+    ways.splice(0, ways.length, ...reachable);
+    const lease = await client.grantLease(3600);
+    const outdated = await preview(lease);
+    await attach('late', lease);
+    await expect(outdated.revoke()).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
+    expect(await client.get('late')).not.toBeNull();
+    await (await preview(lease)).revoke();
+    expect(await client.get('late')).toBeNull();
+  }
+  ways.splice(0, ways.length, third);
+  const lease = await client.grantLease(3600);
+  await attach('shown', lease);
+  const unchecked = await preview(lease);
+  expect(unchecked.warnings).toEqual([expect.stringContaining('after this preview are also deleted')]);
+  await unchecked.revoke();
+  expect(await client.get('shown')).toBeNull();
 });

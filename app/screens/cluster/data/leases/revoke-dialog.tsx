@@ -24,7 +24,6 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
       order={{ clusterId, lease, asKnownBy: null }}
       preview={{
         ask: calls.leases.get.call,
-        follows: 'cluster',
         terms: ({ found }) =>
           found
             ? { confirm: { name: end, called: `${end}, the end of the lease ID,` }, asksWhy: true }
@@ -40,7 +39,11 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
             </>
           ),
       }}
-      run={(_, { why }) => calls.leases.revoke.call({ clusterId, lease, confirmLease: lease, why }).finally(readAgain)}
+      run={(_, { shown: { revocation }, why }) =>
+        calls.leases.revoke
+          .call({ clusterId, lease, confirmLease: lease, plan: revocation.plan, why })
+          .finally(readAgain)
+      }
     />
   );
 }

@@ -1,0 +1,37 @@
+/** Revokes one lease, with the check that revoke-granted.ts makes for a client's leases. */
+import { revokeUnchangedCall } from '../../shared/contract/clients/console-writes.ts';
+import { leaseIdOf } from '../../shared/contract/clients/inspection.ts';
+import type { Operation } from '../../kv/command.ts';
+import { etcdErrors } from '../../kv/errors.ts';
+import { decodeRequest, explain, fail } from './calls.ts';
+import type { UnaryMethod } from './grpc-server.ts';
+import type { NodePort } from './port.ts';
+import { hasNewKeys } from './revoke-granted.ts';
+
+/** A reserved slot must be filled. */
+const NO_CHANGE: Operation = { kind: 'leaseEnd', request: [] };
+
+export function revokeUnchangedMethod(port: NodePort): [string, UnaryMethod] {
+  const decode = (bytes: Uint8Array) => revokeUnchangedCall.request.parse(JSON.parse(Buffer.from(bytes).toString()));
+  const answer = (revision: number | null) => Buffer.from(JSON.stringify({ revision }));
+  const method: UnaryMethod = async (bytes, { caller, counted, timeoutMs }) => {
+    counted.isWrite = true;
+    const request = decodeRequest({ decode }, bytes);
+    const id = leaseIdOf(request.lease);
+    const mustStay = () => {
+      const lease = port.machine.leases.get(id);
+      return request.generation !== port.generation || (lease !== undefined && hasNewKeys(lease, request));
+    };
+    await port.readBarrier(timeoutMs, caller).catch(explain);
+    if (mustStay()) return answer(null);
+    const leads = port.status().believedLeader === port.self.memberSlot;
+    if (!leads && !request.mayForward) fail(etcdErrors.notLeader);
+    const revocation: Operation = { kind: 'leaseRevoke', request: { ID: id } };
+    const narrow = () => (mustStay() ? NO_CHANGE : revocation);
+    const by = { user: caller.user(), author: caller.author(), isPatient: caller.isPatient, call: counted };
+    const result = await port.propose(revocation, timeoutMs, leads ? { ...by, narrow } : by).catch(explain);
+    if (result.kind === 'error') return fail(result.error);
+    return answer(result.kind === 'leaseRevoke' ? Number(result.response.header?.revision) : null);
+  };
+  return [revokeUnchangedCall.path, method];
+}
