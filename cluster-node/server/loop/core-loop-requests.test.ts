@@ -60,6 +60,27 @@ test.for<[string, Effect]>([
   expect(await violationsOf(turn)).toEqual(['a reservation is offered one slot']);
 });
 
+test('a slot that is offered at a tick is filled in the same turn, before its client can leave', async () => {
+  const { loop, inputs } = scripted([[], [{ kind: 'slotReserved', request: request(1), slot: 8 }]]);
+  loop.reserve(request(1), () => Uint8Array.of(1));
+  loop.submit({ kind: 'tick' });
+  await turn();
+  expect(inputs.map(({ kind }) => kind)).toEqual(['reserve', 'tick', 'fill']);
+});
+
+test('the core hears of a departure once, and not after a stop', async () => {
+  const { loop, inputs } = scripted([]);
+  const abandon = (sequence: number) => ({ kind: 'abandon', request: request(sequence) }) as const;
+  for (const input of [abandon(1), link]) {
+    loop.submit(input);
+    await turn();
+  }
+  loop.submit(abandon(2));
+  loop.stop();
+  await turn();
+  expect(inputs).toEqual([abandon(1), link]);
+});
+
 test('a refused request is told apart from one whose outcome is unknown', async () => {
   const told: string[] = [];
   const effects: Effect[] = [
