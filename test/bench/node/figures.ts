@@ -15,7 +15,7 @@ export interface Row {
   readonly figure: string;
   /** Keyed by cluster: median, lowest and highest of the rounds. */
   readonly values: Readonly<Record<string, { readonly median: number; readonly min: number; readonly max: number }>>;
-  /** Synod to etcd, of the medians; null when one of them was not measured. */
+  /** Synod to etcd or to the previous release, of the medians; null when one of them was not measured. */
   readonly ratio: number | null;
 }
 
@@ -36,8 +36,8 @@ export function rowsOf(samples: readonly Sample[]): Row[] {
       values[cluster] = { median: median(numbers), min: Math.min(...numbers), max: Math.max(...numbers) };
     }
     const { scenario, figure } = group[0] as Sample;
-    const [etcd, synod] = [values['etcd'], values['synod']];
-    return { scenario, figure, values, ratio: etcd && synod && etcd.median > 0 ? synod.median / etcd.median : null };
+    const [other, synod] = [values['etcd'] ?? values['previous'], values['synod']];
+    return { scenario, figure, values, ratio: other && synod && other.median > 0 ? synod.median / other.median : null };
   });
 }
 

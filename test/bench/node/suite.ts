@@ -9,11 +9,13 @@
  *   --absence, --soak DURATION  such as 20s or 10m
  *   --slots N         the length of the log for `start`
  *   --alone           without etcd
+ *   --previous        beside the previous release instead of etcd
  *   --json            for machines
  */
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
 import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
+import { PREVIOUS_RELEASE, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { type BenchCluster, startEtcdCluster, startSynodCluster } from './clusters.ts';
 import { type Row, rowsOf, type Sample, tableOf } from './figures.ts';
 import { LoadClient } from './load-client.ts';
@@ -45,7 +47,10 @@ export async function benchNode(args: readonly string[]): Promise<void> {
   };
   const newBench = async (): Promise<Bench> => {
     await closeClusters();
-    if (hasEtcd && !options.alone) clusters.push(await startEtcdCluster());
+    if (options.previous) {
+      const bundle = releasedBundle(PREVIOUS_RELEASE);
+      clusters.push({ ...(await startSynodCluster(3, { bundle })), name: 'previous' });
+    } else if (hasEtcd && !options.alone) clusters.push(await startEtcdCluster());
     clusters.push(await startSynodCluster());
     return { clusters, client, progress };
   };
@@ -123,6 +128,7 @@ function parseOptions(args: readonly string[]) {
       soak: { type: 'string', default: '2m' },
       slots: { type: 'string', default: '1000000' },
       alone: { type: 'boolean', default: false },
+      previous: { type: 'boolean', default: false },
       json: { type: 'boolean', default: false },
     },
   });
@@ -133,6 +139,7 @@ function parseOptions(args: readonly string[]) {
   return {
     only,
     alone: values.alone,
+    previous: values.previous,
     json: values.json,
     valueBytes: 256,
     keys: 10_000,
