@@ -94,7 +94,7 @@ export type Input =
   | { readonly kind: 'reserve'; readonly request: RequestId }
   /** The value for a reserved slot. */
   | { readonly kind: 'fill'; readonly request: RequestId; readonly value: Uint8Array }
-  /** The origin gave up waiting (client gone or timed out): stop retrying. The value may still be chosen. */
+  /** The client has gone or timed out, so the request is not sent again. It is refused if it was never sent; otherwise it may still be chosen. */
   | { readonly kind: 'abandon'; readonly request: RequestId }
   | { readonly kind: 'read'; readonly request: RequestId }
   | { readonly kind: 'transfer'; readonly target: MemberSlot }
