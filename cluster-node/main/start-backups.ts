@@ -26,6 +26,7 @@ interface Running {
 export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
   const { port, loop, filter, links } = running;
   const { membership, loaded } = parts;
+  const { checksums } = parts.recovered;
   const everyMs = loaded.config.backupEveryMs;
   if (everyMs === undefined) return null;
   const isReached = (member: number) =>
@@ -33,6 +34,10 @@ export function startBackups(parts: NodeParts, running: Running): NodeBackups | 
     port.isConnected(member) &&
     !filter.dropsTo(member) &&
     !filter.dropsFrom(member);
+  const catchUp = async () => {
+    await port.readBarrier(READ_BARRIER_MS);
+    await settled(port, READ_BARRIER_MS);
+  };
   const backups = new NodeBackups({
     ...parts,
     everyMs,
@@ -46,10 +51,15 @@ export function startBackups(parts: NodeParts, running: Running): NodeBackups | 
     tell: (to, verification) => links.sendCall(to, { verification }),
     stateBytes: () => port.machine.held.totalBytes,
     snapshot: async () => {
-      await port.readBarrier(READ_BARRIER_MS);
-      await settled(port, READ_BARRIER_MS);
+      await catchUp();
       const { configuration } = membership;
-      return snapshotSource(port.machine, { clusterId: port.clusterId, configuration });
+      const { checksum } = port.machine;
+      return { ...snapshotSource(port.machine, { clusterId: port.clusterId, configuration }), checksum };
+    },
+    history: {
+      generationId: generationIdOf(loaded.config),
+      log: () => ({ appliedUpTo: checksums.lastSlot, checksumAt: (slot) => checksums.at(slot) }),
+      catchUp,
     },
   });
   parts.diskEvents.on('stalled', (_, error) => {
@@ -69,7 +79,6 @@ function logSourceOf(
     return { slot, revision, checksum };
   };
   return {
-    generationId: generationIdOf(loaded.config),
     log: storage,
     nowUnixMs,
     tell: (to, shipping) => links.sendCall(to, { shipping }),

@@ -16,7 +16,7 @@ import {
   s3StoreSchema,
 } from '../../cluster-node/shared/contract/services/backups.ts';
 import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { type Gap, restorableSchema } from '../../cluster-node/shared/contract/services/periods.ts';
+import { type Gap, type Period, restorableSchema } from '../../cluster-node/shared/contract/services/periods.ts';
 import { formatDuration, listed, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
@@ -58,7 +58,7 @@ export const backupsViewSchema = backupReportSchema
     ownDiskOfHost: z.string().optional(),
     /** What a node has found wrong with the destination. If it lasts, it becomes the `trouble`. */
     problem: z.object({ text: z.string(), nextStep: z.string() }).optional(),
-    /** Why expired backups are still in the store. */
+    /** That the archive has recently forked, or why expired backups are still in the store. */
     warning: z.string().optional(),
     /** Engines of earlier releases leave it out. */
     loss: lossSchema.optional(),
@@ -91,6 +91,8 @@ export const backupChangeSchema = z.object({
 export type BackupChange = z.infer<typeof backupChangeSchema>;
 
 const scheduledBackupSchema = backupNoteSchema.extend({
+  /** It has writes that the cluster has discarded in a fork. */
+  isDiscarded: z.literal(true).optional(),
   /** The location of its first copy. */
   path: z.string(),
   copies: z.array(
@@ -215,6 +217,11 @@ export function couldSendLog({
 }): boolean {
   if (settings?.recordChanges || backups?.isLogSent) return false;
   return takesBackups(backups) && backups?.settings.store !== undefined;
+}
+
+/** Follows a period's revisions. */
+export function describeOrigin({ generation, isDiscarded }: Period): string {
+  return `${generation > 1 ? `, generation ${generation}` : ''}${isDiscarded ? ', discarded history' : ''}`;
 }
 
 export function describeGap({ cause, to }: Gap): string {

@@ -82,16 +82,18 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         Periods that can be restored{hasSeveral && '; select the cluster'}
       </p>
       <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
-        {periods.toReversed().map(({ clusterId, generationId, from, to }) => (
+        {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded }) => (
           <Line
-            key={`${generationId} ${from.revision} ${from.atUnixMs}`}
+            key={`${generationId} ${from.revision} ${from.atUnixMs} ${to.atUnixMs}`}
             icon={History}
             isPicked={hasSeveral && clusterId === source.cluster}
             onClick={() => {
               source.pickCluster(clusterId);
-              source.setTyped({ kind: 'revision', text: String(to.revision) });
+              // The current history may have a revision of the same number.
+              if (isDiscarded) source.setTyped({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
+              else source.setTyped({ kind: 'revision', text: String(to.revision) });
             }}
-            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}`}
+            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${isDiscarded ? ', discarded history' : ''}`}
           >
             {formatMoment(firstSecondOf(from))} to{' '}
             {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)

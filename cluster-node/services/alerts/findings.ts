@@ -1,6 +1,6 @@
 /** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
 import { stops } from '../../shared/contract/common/alarms.ts';
-import { backupTroubleIn } from '../../shared/contract/services/backups.ts';
+import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { listed } from '../../shared/contract/common/wording.ts';
@@ -141,7 +141,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
     nodes,
     certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity)),
     faults: members.filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault).map(({ name }) => `at ${name}`),
-    backupTrouble: backupTroubleIn(all.flatMap(({ backups }) => backups ?? [])),
+    backupTrouble: backupAlertIn(all.flatMap(({ backups }) => backups ?? [])),
   };
 }
 

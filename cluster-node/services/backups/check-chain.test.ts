@@ -47,7 +47,7 @@ async function backUp(store: Store, slot: number, more: Partial<BackupNote> = {}
 async function fill(store: Store): Promise<Chain> {
   const { name } = await backUp(store, 1);
   for (const slot of [2, 3]) await putPiece(store, { name: segment(slot), sender: { sentBy: slot, keyId } }, bytes);
-  return { backup: name, end: { slot: 3, revision: 3, untilUnixMs: 3 * HOUR_MS }, lastWriter: 3 };
+  return { backup: name, end: { slot: 3, revision: 3, untilUnixMs: 3 * HOUR_MS, historyId: CLUSTER }, lastWriter: 3 };
 }
 
 const check = (store: Store, known: Chain | null = null) => checkChain(store, { generationId: CLUSTER, keyId, known });
@@ -79,7 +79,7 @@ describe.for([
     const store = await open();
     expect(await check(store)).toEqual({ kind: 'empty' });
     const chain = await fill(store);
-    expect(await check(store)).toEqual({ kind: 'intact', chain });
+    expect(await check(store)).toMatchObject({ kind: 'intact', chain });
   });
 
   it.for(harms)('finds %s in a chain that was verified before, until the next backup', async ([, kind, harm]) => {

@@ -2,6 +2,7 @@
 import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupNote, flawOf } from '../../shared/contract/services/backups.ts';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { generationOfBackup } from '../../shared/contract/services/histories.ts';
 import { piecesAfter } from '../../shared/contract/services/periods.ts';
 import {
   type NamedPiece,
@@ -10,12 +11,16 @@ import {
   readPieceName,
 } from '../../shared/contract/services/pieces.ts';
 import type { Chain, ChainCheck } from '../../shared/contract/services/verification.ts';
+import { pointOfBackup } from './archive-history.ts';
+import { MAX_COMPARED_POINTS, pointOfPiece } from './archive-points.ts';
 import { noteOf, SKEW_MS, Tally } from './piece-jobs.ts';
 import { listReceipts, type Receipt } from './receipts.ts';
 import { newestFirst } from './retention.ts';
 import { notedIn, sizeOf, type Store } from './store.ts';
 
 type Order = Pick<JobOf<'checkChain'>, 'generationId' | 'keyId' | 'known'>;
+
+type Intact = Extract<ChainCheck, { kind: 'intact' }>;
 
 interface Flaw {
   readonly kind: 'broken' | 'outdated';
@@ -36,21 +41,21 @@ export async function checkChain(store: Store, order: Order): Promise<ChainCheck
     note?.name === newest.name
       ? await checkBackup(store, note, { ...order, known })
       : broken(`${newest.name} is missing, or its metadata file is damaged`);
-  return 'kind' in found ? { ...found, backupAtUnixMs: newest.createdAtUnixMs } : { kind: 'intact', chain: found };
+  return found.kind === 'intact' ? found : { ...found, backupAtUnixMs: newest.createdAtUnixMs };
 }
 
-async function checkBackup(store: Store, note: BackupNote, order: Order): Promise<Chain | Flaw> {
-  const { name, slot, revision, sentBy } = note;
+async function checkBackup(store: Store, note: BackupNote, order: Order): Promise<Intact | Flaw> {
+  const { name, slot, revision, sentBy, fork } = note;
   if (slot === undefined || sentBy === undefined) return outdated('the newest backup was sent by an earlier release');
-  if (note.generationId !== order.generationId)
+  if (generationOfBackup(note) !== order.generationId)
     return outdated('the newest backup is from before the last restore or recovery');
   if (note.keyId !== order.keyId) return outdated('the newest backup was made before the encryption keys changed');
-  const start = { backup: name, end: { slot, revision, untilUnixMs: note.createdAtUnixMs }, lastWriter: sentBy };
+  const start = { backup: name, end: pointOfBackup(note), lastWriter: sentBy, fork };
   if (order.known === null) {
     // Sizes and permissions first, so that a lasting flaw in them does not cost a download at each retry.
     const all = { ...start, end: { slot: Infinity, revision, untilUnixMs: Infinity } };
     const listed = await checkLog(store, { note, start }, { ...order, known: all });
-    if ('kind' in listed) return listed;
+    if (listed.kind !== 'intact') return listed;
   }
   if (order.known === null || (await store.bytesOf(name)) !== note.fileBytes) {
     const flaw = flawOf(await sizeOf(store.read(name)), note);
@@ -63,7 +68,7 @@ async function checkLog(
   store: Store,
   { note, start }: { note: BackupNote; start: Chain },
   order: Order,
-): Promise<Chain | Flaw> {
+): Promise<Intact | Flaw> {
   const { clusterId } = note;
   const unixMs = Math.max(0, note.createdAtUnixMs - SKEW_MS);
   // In this order, because a receipt is written before its segment.
@@ -71,18 +76,26 @@ async function checkLog(
   const receipts = Map.groupBy(await listReceipts(store, clusterId, { side: 'after', unixMs }), ({ name }) => name);
   const pieces = names
     .flatMap((name) => readPieceName(name) ?? [])
-    .filter((one) => one.generationId === order.generationId);
+    .filter((one) => one.generationId === note.generationId);
   let chain = start;
+  let isJoined = start.end.checksum !== undefined;
+  const points = [start.end];
   for (const piece of piecesAfter(note, pieces)) {
     const found = await checkPiece(store, { piece, receipts: receipts.get(piece.name) ?? [] }, order);
     if ('kind' in found) return found;
-    const end = { slot: piece.lastSlot, revision: piece.revision, untilUnixMs: piece.untilUnixMs };
-    chain = { ...chain, end, lastWriter: found.sentBy };
+    const { before, after } = found.link ?? {};
+    // Only a segment that begins inside the file before it has no checksum to compare. Its sender has compared the two.
+    const previous = piece.firstSlot === chain.end.slot + 1 ? chain.end : undefined;
+    if (before !== undefined && (previous?.checksum ?? before) !== before)
+      return broken(`${piece.name} does not continue the file before it: their running checksums differ`);
+    isJoined &&= after !== undefined && (before !== undefined || piece.firstSlot <= start.end.slot);
+    chain = { ...chain, end: pointOfPiece(piece, after), lastWriter: found.sentBy };
+    points.push(chain.end);
   }
   const { slot, revision } = chain.end;
   return pieces.some(({ lastSlot }) => lastSlot > slot)
     ? broken(`the archived log has a gap after revision ${revision}`)
-    : chain;
+    : { kind: 'intact', chain, points: points.slice(-MAX_COMPARED_POINTS), isJoined };
 }
 
 /** A segment that was sent twice has two receipts. Returns the one that matches. */
@@ -98,12 +111,12 @@ async function checkPiece(
   let matching = receipts.filter((one) => one.bytes === bytes);
   if (matching.length === 0) return broken(`${name} has ${bytes} bytes instead of ${receipts[0]?.bytes}`);
   const wasRead = known !== null && lastSlot <= known.end.slot && untilUnixMs <= known.end.untilUnixMs;
-  if (!wasRead || matching.length > 1) {
+  if (!wasRead || new Set(matching.map(({ crc }) => crc)).size > 1) {
     const read = new Tally();
     for await (const chunk of store.read(name)) read.add(chunk);
     matching = matching.filter(({ crc }) => crc === read.crc);
   }
-  const [receipt] = matching;
+  const receipt = matching.find(({ link }) => link !== undefined) ?? matching[0];
   if (receipt === undefined) return broken(`${name} is damaged`);
   return receipt.keyId === keyId
     ? receipt

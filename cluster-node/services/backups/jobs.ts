@@ -8,6 +8,7 @@ import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import {
+  type Archived,
   backupJobSchema,
   type BackupJob,
   jobExitCodeOf,
@@ -18,15 +19,15 @@ import {
 import type { BackupNote } from '../../shared/contract/services/backups.ts';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { type Piece, pieceFolderOf, pieceName } from '../../shared/contract/services/pieces.ts';
-import type { StoreEnds } from '../../shared/contract/services/shipping.ts';
 import type { ChainCheck } from '../../shared/contract/services/verification.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
+import { endsIn } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
 import { firstLine, upToEnd } from './job-input.ts';
-import { endsIn, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
+import { prunePieces, pruneReceipts, putPiece, withoutHistoryStarts } from './piece-jobs.ts';
 import { listPieces, readMany } from './read-many.ts';
 import { keyIdOf } from './receipts.ts';
 import { expiredOf } from './retention.ts';
@@ -105,7 +106,7 @@ async function carryOut(
   });
   const toWrite = async (to: JobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
-  const print = (result: BackupNote | UnreadNote | StoreEnds | ChainCheck) =>
+  const print = (result: BackupNote | UnreadNote | Archived | ChainCheck) =>
     written(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
@@ -121,16 +122,16 @@ async function carryOut(
     case 'send':
       return send(job, await toWrite(job));
     case 'sendPiece': {
-      const { piece, recipients, sentBy } = job;
+      const { piece, recipients, sentBy, link } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
       if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
       const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
-      const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients) };
+      const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients), link };
       return putPiece(store, { name: pieceName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await endsIn(watched(await storeOf(job.store, onProgress)), job.generationId, job.sinceUnixMs));
+      return print(await endsIn(watched(await storeOf(job.store, onProgress)), job));
     case 'checkChain':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
@@ -237,16 +238,15 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
       if (note === notes[0]) throw error;
     }
   }
-  const expired = expiredOf([...there, ...sent], keep, Date.now());
+  const backups = [...there, ...sent];
+  const expired = await withoutHistoryStarts(store, { backups, expired: expiredOf(backups, keep, Date.now()) });
   const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
   const unfinished = names.filter((name) => {
     const backup = unfinishedOf(name);
     return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
   });
   const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
-  const kept = [...there, ...sent]
-    .filter(({ name }) => !expired.has(name))
-    .sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  const kept = backups.filter(({ name }) => !expired.has(name)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
   // Another node may still be verifying the segments after the previous backup.
   const [oldest, previous] = [kept[0], kept.at(-2)];
   const reason =

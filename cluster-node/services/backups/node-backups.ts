@@ -1,16 +1,18 @@
 /** Connects the keeper, the shipper and the verifier to a running node: its disk, its state, the other members and its duties. */
 import { existsSync } from 'node:fs';
-import { stat, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import type { AdminParams, AdminResult } from '../../shared/contract/calls/admin.ts';
-import { lackOf, type ReachedStore, reachedStoreOf } from '../../shared/contract/services/backup-jobs.ts';
 import {
-  BACKUP_FOLDER,
+  archivedSchema,
+  lackOf,
+  type ReachedStore,
+  reachedStoreOf,
+} from '../../shared/contract/services/backup-jobs.ts';
+import {
   type BackupNote,
   type BackupReport,
   type BackupStore,
@@ -27,17 +29,18 @@ import type { ShipperState } from '../../shared/contract/services/shipping.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
 import type { TlsTexts } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
+import { type HistoryPort, placeBackups, pointOfBackup, type Search } from './archive-history.ts';
 import { answer, holdingOf } from './exchange.ts';
-import { FolderStore, leftoversIn } from './folder-store.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
 import { type LogSource, prepareTail, shipperOf } from './node-shipping.ts';
 import { NodeVerification } from './node-verification.ts';
+import { OwnBackups } from './own-backups.ts';
 import { PRUNE_PIECES_MS } from './piece-jobs.ts';
 import { MOST_JOB_MS, runJob } from './run-job.ts';
 import { sendToStore } from './sender.ts';
 import type { LogShipper } from './shipper.ts';
-import { notesIn, removeBackup, writeNote } from './store.ts';
+import { removeBackup, writeNote } from './store.ts';
 
 export interface NodeBackupsParts {
   readonly loaded: {
@@ -56,18 +59,12 @@ export interface NodeBackupsParts {
   readonly tell: (to: number, state: VerifierState) => void;
   readonly stateBytes: () => number;
   /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
-  readonly snapshot: () => Promise<SnapshotSource>;
+  readonly snapshot: () => Promise<SnapshotSource & { readonly checksum: number }>;
+  readonly history: Omit<HistoryPort, 'find'>;
   /** null: the log does not follow the backups. */
   readonly log: LogSource | null;
 }
 
-const MIB = 2 ** 20;
-/** The log grows to about the size of the state, and a new snapshot is written beside the two that are kept. */
-const STATES_FOR_LOG = 3;
-const SEGMENTS_BYTES = 128 * MIB;
-/** A share of the disk stays free too, so that backups alone do not make it nearly full. */
-const FREE_RATIO = 0.2;
-const MOST_FREE_BYTES = 8192 * MIB;
 /** The slowest rates at which a job counts as working. */
 const DISK_BYTES_PER_MS = 1024;
 const NETWORK_BYTES_PER_MS = 64;
@@ -75,7 +72,8 @@ const LEAST_JOB_MS = 120_000;
 
 export class NodeBackups {
   readonly #parts: NodeBackupsParts;
-  readonly #own: FolderStore;
+  readonly #own: OwnBackups;
+  readonly #history: HistoryPort;
   readonly #keeper: BackupKeeper;
   readonly #shipper: LogShipper | null;
   readonly #verification: NodeVerification;
@@ -85,14 +83,14 @@ export class NodeBackups {
   /** The time of the newest backup when the destination or the keys last changed. */
   #replacedUnixMs = 0;
   #duties: DutiesFile | null = null;
-  #notes: BackupNote[] = [];
   #pruning: BackupReport['pruning'];
   #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
 
   constructor(parts: NodeBackupsParts) {
     const { loaded, logger, standing } = parts;
     this.#parts = parts;
-    this.#own = new FolderStore(join(loaded.dataDir, BACKUP_FOLDER));
+    this.#own = new OwnBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
+    this.#history = { ...parts.history, find: (search) => this.#find(search) };
     const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
     const port: KeeperPort = {
       self: loaded.self,
@@ -105,13 +103,13 @@ export class NodeBackups {
         const answers = await Promise.all(voters.map((peer) => holdingOf(peer, loaded.peerTls, lastAtUnixMs)));
         return answers.filter((one) => one !== null);
       },
-      held: () => this.#held(),
-      room: async () => ({ spareBytes: (await this.#disk()).spareBytes, stateBytes: parts.stateBytes() }),
+      held: () => this.#own.held(),
+      room: async () => ({ spareBytes: (await this.#own.disk()).spareBytes, stateBytes: parts.stateBytes() }),
       take: (policy) => this.#take(policy),
       copy: (note, from) => this.#copy(note, from),
       send: (notes, policy) => this.#send(notes, policy),
       remove: async ({ name }, why) => {
-        await removeBackup(this.#own, name);
+        await removeBackup(this.#own.store, name);
         if (why === 'room') logger.warn({ backup: name }, 'deleted a backup early, because the disk is short of space');
       },
       onFailure: (text) => {
@@ -176,7 +174,7 @@ export class NodeBackups {
   serve(socket: TLSSocket): void {
     const claimed = peerNodeIds(socket);
     if (!this.#parts.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
-    else void answer(socket, { folder: this.#own.location, holding: (last) => this.#keeper.answer(last) });
+    else void answer(socket, { folder: this.#own.store.location, holding: (last) => this.#keeper.answer(last) });
   }
 
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
@@ -230,6 +228,7 @@ export class NodeBackups {
     const { loaded, peers, stateBytes } = this.#parts;
     return shipperOf({
       ...log,
+      history: this.#history,
       self: loaded.self,
       onFailure,
       peers: () => peers().map(({ memberSlot }) => memberSlot),
@@ -238,15 +237,14 @@ export class NodeBackups {
         return this.#lacksDuties() ? null : { revision, location: store ? locationOf(store) : null };
       },
       sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
-      spareBytes: async () => (await this.#disk()).spareBytes - stateBytes(),
+      spareBytes: async () => (await this.#own.disk()).spareBytes - stateBytes(),
       prepare: async (bytes) => {
-        const { store, recipients = [] } = this.#policy();
-        if (store === undefined) throw new Error('the backup destination is no longer configured');
+        const [store, { recipients = [] }] = [this.#destination(), this.#policy()];
         const { verifier } = this.#verification;
         const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
         const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
         return {
-          job: { store: this.#reached(store), recipients, ...(await this.#prepared()) },
+          job: { store, recipients, ...(await this.#own.prepared()) },
           limits: { timeoutMs, signal },
           onWritten: (point) => verifier?.onWritten(point),
         };
@@ -258,19 +256,14 @@ export class NodeBackups {
     const { loaded, peers, standing, tell } = this.#parts;
     return new NodeVerification({
       self: loaded.self,
+      history: this.#history,
       tell,
       onFailure,
       leads: () => standing().leads,
       isOnlyMember: () => standing().voters.length === 1 && peers().length === 0,
       peers: () => peers().map(({ memberSlot }) => memberSlot),
       prepare: () => {
-        const { store } = this.#policy();
-        if (store === undefined) throw new Error('the backup destination is no longer configured');
-        const job = {
-          folder: loaded.dataDir,
-          store: this.#reached(store),
-          generationId: generationIdOf(loaded.config),
-        };
+        const job = { folder: loaded.dataDir, store: this.#destination(), generationId: this.#history.generationId };
         // The size of the archived log is unknown, and the job ends itself if nothing moves.
         return { job, limits: this.#limits(MOST_JOB_MS) };
       },
@@ -296,39 +289,10 @@ export class NodeBackups {
     };
   }
 
-  /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
-  async #held(): Promise<BackupNote[]> {
-    const own = this.#own;
-    const names = await own.names().catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
-    if (names.length === 0) return [];
-    const { clusterId } = this.#parts.loaded.config;
-    const noted = await notesIn(own, clusterId, { known: this.#notes });
-    this.#notes = [];
-    for (const note of noted)
-      if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
-    for (const name of leftoversIn(names, clusterId, this.#notes)) await removeBackup(own, name);
-    return [...this.#notes];
-  }
-
-  async #disk(): Promise<{ keepFreeBytes: number; spareBytes: number }> {
-    const { blocks, bavail, bsize } = await statfs(this.#parts.loaded.dataDir);
-    const forLog = STATES_FOR_LOG * this.#parts.stateBytes() + SEGMENTS_BYTES;
-    const keepFreeBytes = Math.max(forLog, Math.min(blocks * bsize * FREE_RATIO, MOST_FREE_BYTES));
-    return { keepFreeBytes, spareBytes: bavail * bsize - keepFreeBytes };
-  }
-
-  async #prepared(): Promise<{ folder: string; keepFreeBytes: number }> {
-    await this.#own.create();
-    return { folder: this.#own.location, keepFreeBytes: (await this.#disk()).keepFreeBytes };
-  }
-
   async #take({ recipients = [] }: Policy): Promise<BackupNote> {
     const { loaded, logger } = this.#parts;
     const { clusterId, clusterName } = loaded.config;
-    const own = await this.#prepared();
+    const own = await this.#own.prepared();
     const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
     const source = await this.#parts.snapshot();
     try {
@@ -338,8 +302,8 @@ export class NodeBackups {
         { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
         { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },
       );
-      const note = backupNoteSchema.parse(JSON.parse(printed));
-      await writeNote(this.#own, note);
+      const note = { ...backupNoteSchema.parse(JSON.parse(printed)), checksum: source.checksum };
+      await writeNote(this.#own.store, note);
       logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');
       return note;
     } finally {
@@ -351,7 +315,7 @@ export class NodeBackups {
     const peer = this.#parts.peers().find(({ memberSlot }) => memberSlot === from);
     if (peer === undefined) throw new Error('the member that has it is no longer connected');
     const { ca, cert, key } = this.#parts.loaded.peerTls;
-    const job = { kind: 'copy', ...(await this.#prepared()), note, peer, tls: { ca, cert, key } } as const;
+    const job = { kind: 'copy', ...(await this.#own.prepared()), note, peer, tls: { ca, cert, key } } as const;
     await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
   }
 
@@ -362,22 +326,32 @@ export class NodeBackups {
     if (store === undefined) return { isOnOwnDisk: false };
     const reached = this.#reached(store);
     const { clusterId } = this.#parts.loaded.config;
-    const signed = notes.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
+    const placed = await placeBackups(this.#history, notes);
+    const signed = placed.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
     const sent = await sendToStore(
-      { kind: 'send', ...(await this.#prepared()), clusterId, notes: signed, store: reached, keep },
+      { kind: 'send', ...(await this.#own.prepared()), clusterId, notes: signed, store: reached, keep },
       this.#limits(
         notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_PIECES_MS,
       ),
     );
     this.#notePruning(sent.printed);
-    const [newest] = notes;
+    const [newest] = [...placed, ...notes];
     if (newest !== undefined && revision === this.#duties?.duties.revision)
-      this.#verification.verifier?.onWritten({
-        slot: newest.slot ?? 0,
-        revision: newest.revision,
-        untilUnixMs: newest.createdAtUnixMs,
-      });
+      this.#verification.verifier?.onWritten(pointOfBackup(newest));
     return sent;
+  }
+
+  async #find(search: Search): ReturnType<HistoryPort['find']> {
+    const job = { kind: 'findEnds', store: this.#destination(), generationId: this.#history.generationId } as const;
+    const signal = AbortSignal.any([this.#closed.signal, this.#dutiesChanged.signal]);
+    const { printed } = await sendToStore({ ...job, ...search }, { ...this.#limits(0), signal });
+    return archivedSchema.parse(JSON.parse(printed));
+  }
+
+  #destination(): ReachedStore {
+    const { store } = this.#policy();
+    if (store === undefined) throw new Error('the backup destination is no longer configured');
+    return this.#reached(store);
   }
 
   #reached(store: BackupStore): ReachedStore {

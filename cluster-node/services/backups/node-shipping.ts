@@ -2,17 +2,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobOf, ReachedStore } from '../../shared/contract/services/backup-jobs.ts';
 import type { Entry } from '../../shared/contract/cluster/peer.ts';
-import { type LogPoint, type ShipperState, storeEndsSchema } from '../../shared/contract/services/shipping.ts';
+import { compareWithLog } from '../../shared/contract/services/histories.ts';
+import type { LogPoint, ShipperState } from '../../shared/contract/services/shipping.ts';
 import { type PieceHead, PieceWriter } from '../../shared/formats/piece-format.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
 import type { Storage } from '../../storage/storage.ts';
+import { endsToContinue, type HistoryPort } from './archive-history.ts';
 import { type JobLimits, tookTooLong } from './run-job.ts';
 import { sendToStore } from './sender.ts';
 import { type Cut, LogShipper, type ShipperPort } from './shipper.ts';
 
 /** What only the running node has. */
 export interface LogSource extends Pick<ShipperPort, 'nowUnixMs' | 'tell' | 'cut'> {
-  readonly generationId: string;
   /** What this node has applied, without asking a quorum. */
   readonly applied: () => Promise<Omit<Cut, 'untilUnixMs'>>;
   /** A majority has confirmed this node's log. */
@@ -26,6 +27,7 @@ export interface LogSource extends Pick<ShipperPort, 'nowUnixMs' | 'tell' | 'cut
 }
 
 export interface ShippingParts extends LogSource, Pick<ShipperPort, 'self' | 'duties' | 'peers' | 'onFailure'> {
+  readonly history: HistoryPort;
   readonly sentUnixMs: () => number;
   /** Free beyond what the log and a new backup need. */
   readonly spareBytes: () => Promise<number>;
@@ -70,7 +72,7 @@ export function prepareTail(log: LogSource, shipper: LogShipper): () => Promise<
 }
 
 export function shipperOf(parts: ShippingParts): LogShipper {
-  const { log, generationId } = parts;
+  const { log, history } = parts;
   let damagedSlot = 0;
   let mostBytes = MOST_KEPT_BYTES;
   let measureAtMs = 0;
@@ -91,17 +93,21 @@ export function shipperOf(parts: ShippingParts): LogShipper {
       throw error;
     }
   }
-  const send = async (from: number, { slot: lastSlot, ...cut }: Cut, isFirst: boolean) => {
-    const head = { ...cut, generationId, firstSlot: from, lastSlot };
-    if (lastSlot < from - 1)
-      throw new Error(`the backup destination has slot ${from - 1}, which this cluster has not reached`);
+  const send = async (after: LogPoint, cut: Cut, isFirst: boolean) => {
+    const { slot: lastSlot, ...rest } = cut;
+    const [from, historyId] = [after.slot + 1, after.historyId ?? history.generationId];
+    const head = { ...rest, generationId: historyId, firstSlot: from, lastSlot };
+    // Another node may have listed the archive, and may not have the same log.
+    if (lastSlot < after.slot || compareWithLog([after], history.log()) === 'differs')
+      throw new Error(`the archive ends at slot ${after.slot} of a history that this cluster does not have`);
+    const link = { before: history.log().checksumAt(after.slot) ?? after.checksum, after: cut.checksum };
     const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
     await sendToStore(
-      { ...job, kind: 'sendPiece', piece: head, isFirst, sentBy: parts.self.memberSlot },
+      { ...job, kind: 'sendPiece', piece: head, isFirst, link, sentBy: parts.self.memberSlot },
       limits,
       bytesOf(head),
     );
-    onWritten({ slot: lastSlot, revision: cut.revision, untilUnixMs: cut.untilUnixMs });
+    onWritten({ ...cut, historyId });
   };
   // Until the duties are read, all of it may be needed.
   parts.keep({ fromSlot: 1, mostBytes });
@@ -110,11 +116,9 @@ export function shipperOf(parts: ShippingParts): LogShipper {
     nowMs: () => performance.now(),
     standing: () => ({ ...parts.standing(), firstSlot: firstSlot(), sentUnixMs: parts.sentUnixMs() }),
     bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), parts.standing().appliedUpTo),
-    list: async (sinceUnixMs) => {
-      const { job, limits } = await parts.prepare(0);
-      const { printed } = await sendToStore({ kind: 'findEnds', store: job.store, generationId, sinceUnixMs }, limits);
-      return storeEndsSchema.parse(JSON.parse(printed));
-    },
+    // A node that stops may have no quorum left, and leaves the archive alone if it seems to differ.
+    list: (sinceUnixMs, options) =>
+      endsToContinue(options?.isStopping ? { ...history, catchUp: async () => undefined } : history, sinceUnixMs),
     send,
     keepFrom: (fromSlot) => {
       if (fromSlot !== null && performance.now() >= measureAtMs) void measure();

@@ -3,12 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupSettings, locationOf } from '../../shared/contract/services/backups.ts';
 import { chainCheckSchema, type VerificationProblem } from '../../shared/contract/services/verification.ts';
+import { compareArchive, type HistoryPort } from './archive-history.ts';
 import { keyIdOf } from './receipts.ts';
 import type { JobLimits } from './run-job.ts';
 import { sendToStore } from './sender.ts';
 import { RecoveryVerifier, type VerifierPort } from './verifier.ts';
 
 export interface VerificationParts extends Omit<VerifierPort, 'check' | 'nowMs' | 'nowUnixMs'> {
+  readonly history: HistoryPort;
   /** Throws with a reason for the operator. */
   readonly prepare: () => { job: Pick<JobOf<'checkChain'>, 'folder' | 'store' | 'generationId'>; limits: JobLimits };
 }
@@ -57,7 +59,9 @@ export class NodeVerification {
       try {
         const { job, limits } = this.#parts.prepare();
         const { printed, isOnOwnDisk } = await sendToStore({ kind: 'checkChain', ...job, ...order, keyId }, limits);
-        return { ...chainCheckSchema.parse(JSON.parse(printed)), isOnOwnDisk };
+        const found = chainCheckSchema.parse(JSON.parse(printed));
+        const comparison = await compareArchive(this.#parts.history, 'points' in found ? found.points : []);
+        return { ...found, isOnOwnDisk, comparison };
       } catch (error) {
         return { kind: 'unreadable', reason: (error as Error).message };
       }

@@ -2,31 +2,30 @@
 import { crc32 } from 'node:zlib';
 import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
-import { piecesAfter } from '../../shared/contract/services/periods.ts';
+import { historyStartOf } from '../../shared/contract/services/histories.ts';
 import {
   type NamedPiece,
   pieceFolderOf,
   pieceNameStart,
   readPieceName,
 } from '../../shared/contract/services/pieces.ts';
-import type { StoreEnds } from '../../shared/contract/services/shipping.ts';
 import { finishedNameOf } from './folder-store.ts';
 import { listReceipts, type Receipt, receiptName } from './receipts.ts';
 import { newestFirst } from './retention.ts';
-import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf } from './store.ts';
+import { type Bytes, MOST_NOTE_BYTES, type Store, textOf } from './store.ts';
 
 /** Pieces and backups are dated by different clocks. */
 export const SKEW_MS = 600_000;
-/** Nodes of an earlier generation may still send backups too. */
-const NOTES_TRIED = 3;
 const REMOVED_AT_ONCE = 16;
+/** A store that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
+const READ_NOTES_MS = 10_000;
 /** What is left then goes after the next backup. */
 export const PRUNE_PIECES_MS = 120_000;
 
 interface PieceOrder {
   readonly name: string;
   /** Missing: it gets no receipt. */
-  readonly sender?: Pick<Receipt, 'sentBy' | 'keyId'> | undefined;
+  readonly sender?: Pick<Receipt, 'sentBy' | 'keyId' | 'link'> | undefined;
 }
 
 /** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
@@ -34,8 +33,11 @@ export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes
   const [sent, read] = [new Tally(), new Tally()];
   async function* tallied() {
     for await (const chunk of bytes) yield sent.add(chunk);
+    if (sender === undefined) return;
     // Before the piece appears, so that a crash leaves no piece without its receipt.
-    if (sender) await store.write(receiptName({ name, ...sender, bytes: sent.bytes, crc: sent.crc }), []);
+    const receipt = { name, ...sender, bytes: sent.bytes, crc: sent.crc };
+    const names = new Set([receipt, { ...receipt, link: undefined }].map(receiptName));
+    for (const one of names) await store.write(one, []);
   }
   await store.write(name, tallied());
   for await (const chunk of store.read(name)) read.add(chunk);
@@ -67,51 +69,33 @@ export class Tally {
   }
 }
 
-/** Lists only the pieces since that time or since the newest backup. Deletes what interrupted jobs have left among them. */
-export async function endsIn(store: Store, generationId: string, sinceUnixMs: number): Promise<StoreEnds> {
-  const { clusterId } = parseGenerationId(generationId);
-  const note = await newestNoteOf(store, generationId);
-  const from = pieceNameStart(
-    clusterId,
-    Math.max(0, Math.min(sinceUnixMs, note?.createdAtUnixMs ?? Infinity) - SKEW_MS),
-  );
-  const names = await store.namesIn(pieceFolderOf(clusterId), { after: from });
-  const pieces = names.flatMap((name) => readPieceName(name) ?? []).filter((one) => one.generationId === generationId);
-  const { slot = Infinity } = note ?? {};
-  const earlier = pieces
-    .filter(({ lastSlot }) => lastSlot <= slot)
-    .sort((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
-  const last = (note && piecesAfter(note, pieces).at(-1)) ?? earlier.at(-1);
-  for (const name of names.filter((one) => readPieceName(one) === null))
-    if ((pieceIn(name)?.untilUnixMs ?? Infinity) < (last?.untilUnixMs ?? 0))
-      await store.remove(name).catch(() => undefined);
-  return {
-    backup: note && { slot, revision: note.revision, untilUnixMs: note.createdAtUnixMs },
-    log: last ? { slot: last.lastSlot, revision: last.revision, untilUnixMs: last.untilUnixMs } : null,
-  };
-}
-
-async function newestNoteOf(store: Store, generationId: string): Promise<BackupNote | null> {
-  const there = notedIn(await store.names(), parseGenerationId(generationId).clusterId).filter(
-    ({ isThere }) => isThere,
-  );
-  for (const [age, { name }] of newestFirst(there, Date.now()).slice(0, NOTES_TRIED).entries()) {
-    const note = await noteOf(store, name).catch((error: unknown) => {
-      // An older one may be in an archive.
-      if (age === 0) throw error;
-    });
-    if (note?.generationId === generationId && note.slot !== undefined) return note;
-  }
-  return null;
-}
-
 export async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
   return noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
 }
 
 /** Also for an unfinished file. */
-function pieceIn(name: string): NamedPiece | null {
+export function pieceIn(name: string): NamedPiece | null {
   return readPieceName(finishedNameOf(name));
+}
+
+/** Without its first backup, the segments of a history cannot be replayed. So that backup stays as long as they do. */
+export async function withoutHistoryStarts(
+  store: Store,
+  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly NamedBackup[] },
+): Promise<Set<string>> {
+  const oldestUnixMs = Math.min(...backups.filter(({ name }) => !expired.has(name)).map((one) => one.createdAtUnixMs));
+  const rest = new Set(expired);
+  const untilMs = performance.now() + READ_NOTES_MS;
+  for (const { name, createdAtUnixMs } of newestFirst(backups, Infinity)) {
+    if (!expired.has(name) || createdAtUnixMs < oldestUnixMs) continue;
+    const isKept = performance.now() > untilMs || beginsHistory(await noteOf(store, name).catch(() => null));
+    if (isKept) rest.delete(name);
+  }
+  return rest;
+}
+
+function beginsHistory(note: BackupNote | null): boolean {
+  return note?.fork !== undefined && historyStartOf(note.generationId ?? '') === note.createdAtUnixMs;
 }
 
 /** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */

@@ -117,11 +117,12 @@ class Site {
         const before = this.pieces.findLast(({ lastSlot }) => lastSlot <= (note?.slot ?? Infinity));
         const last = (note && piecesAfter(note, this.pieces).at(-1)) ?? before;
         return {
-          backup: note ? { ...note, untilUnixMs: note.createdAtUnixMs } : null,
-          log: last ? { ...last, slot: last.lastSlot } : null,
+          backup: note ? { ...note, untilUnixMs: note.createdAtUnixMs, historyId: generationId } : null,
+          log: last ? { ...last, slot: last.lastSlot, historyId: generationId } : null,
         };
       },
-      send: async (firstSlot, { slot: lastSlot, revision, untilUnixMs }) => {
+      send: async (after, { slot: lastSlot, revision, untilUnixMs }) => {
+        const firstSlot = after.slot + 1;
         reach();
         expect(firstSlot).toBeGreaterThanOrEqual(host.firstSlot);
         this.pieces.push({ generationId, firstSlot, lastSlot, revision, untilUnixMs, by: slot });
@@ -239,6 +240,17 @@ it('begins anew in a store that has lost its files, or in another store', async 
   expect(site.shape).toEqual(WHOLE);
   [site.backups, site.pieces, site.location, site.sentUnixMs] = [[], [], '/other', 0];
   await site.pass(10 * SECOND);
+  expect(site.shape).toEqual(WHOLE);
+});
+
+it('lists the store itself before it continues the work of an earlier release', async () => {
+  const site = await begun();
+  const end = { slot: site.slot + 1000, revision: 1, untilUnixMs: site.nowUnixMs };
+  const listed = { atUnixMs: site.nowUnixMs, sentUnixMs: site.sentUnixMs };
+  const progress = { backup: end, log: end, location: '/mnt', version: site.nowUnixMs + 1, listed, misses: 0 };
+  const standing = { sentUnixMs: 0, firstSlot: 1, leads: true, isAble: true, isBusy: false, failure: null };
+  site.host(2).shipper?.hear(1, { revision: 1, progress, ...standing });
+  expect(await site.pass(2 * MINUTE)).toBeLessThan(MINUTE);
   expect(site.shape).toEqual(WHOLE);
 });
 

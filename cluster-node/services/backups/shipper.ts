@@ -21,7 +21,7 @@ import {
 } from './shipping-plan.ts';
 
 /** Where a piece can end. Only the machine knows revision and checksum, and only for the slot that it is at. */
-export interface Cut extends LogPoint {
+export interface Cut extends Omit<LogPoint, 'historyId'> {
   readonly checksum: number;
 }
 
@@ -36,10 +36,10 @@ export interface ShipperPort extends PeerLinks<ShipperState> {
   bytesAfter(slot: number): number;
   /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
   cut(): Promise<Cut>;
-  /** Pieces before that time are of no interest. */
-  list(sinceUnixMs: number): Promise<StoreEnds>;
+  /** Finds only ends that this log may continue. Pieces before that time are of no interest. */
+  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<StoreEnds>;
   /** `isFirst`: it follows a backup, and not another piece. */
-  send(firstSlot: number, cut: Cut, isFirst: boolean): Promise<void>;
+  send(after: LogPoint, cut: Cut, isFirst: boolean): Promise<void>;
   /** The log should be kept from this slot on. null: none of it is needed. */
   keepFrom(slot: number | null): void;
   onFailure(text: string): void;
@@ -116,11 +116,11 @@ export class LogShipper {
     if (!location || !this.#knowsLatestDuties()) return;
     // Just after a start, or after the first backup, this node does not know yet where the archive ends.
     const known = this.#progress?.location === location ? this.#progress : null;
-    const progress = known?.log ? known : await this.#port.list(0);
+    const progress = known?.log?.historyId ? known : await this.#port.list(0, { isStopping: true });
     const after = resumeAt(progress, this.#situation().shippers.slice(0, 1));
     if (after === null || cut.slot <= after.slot) return;
     const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
-    await this.#port.send(after.slot + 1, { ...cut, untilUnixMs }, after !== progress.log);
+    await this.#port.send(after, { ...cut, untilUnixMs }, after !== progress.log);
   }
 
   /** See `backupWantedAfter`. */
@@ -201,10 +201,10 @@ export class LogShipper {
     // Also for a cut from earlier, this proves that the node's log is still the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
-    await this.#port.send(after.slot + 1, cut, after !== before.log);
+    await this.#port.send(after, cut, after !== before.log);
     this.#failure = null;
     const misses = after === before.log && cut === now ? 0 : before.misses;
-    return { ...before, log: { slot: cut.slot, revision: cut.revision, untilUnixMs: cut.untilUnixMs }, misses };
+    return { ...before, log: { ...cut, historyId: after.historyId }, misses };
   }
 
   /** A trouble keeps its condition until it ends, so that one outage gives one alert. */

@@ -76,6 +76,8 @@ export function stepOf(
   const isOutdated = sentUnixMsOf(shippers) > listed.sentUnixMs || hasPassed(IDLE_EVERY_MS, listed.atUnixMs, nowUnixMs);
   if (isInDoubt || isOutdated || (after === null && misses === 0)) return { kind: 'list' };
   if (after === null) return null;
+  // A node of an earlier release has not compared the archive with its log.
+  if (after.historyId === undefined) return { kind: 'list' };
   const everyMs = own.appliedUpTo > after.slot ? PIECE_EVERY_MS : IDLE_EVERY_MS;
   const isDue =
     after !== progress.log || own.fullAtSlot > after.slot || hasPassed(everyMs, after.untilUnixMs, nowUnixMs);

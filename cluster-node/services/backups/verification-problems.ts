@@ -1,9 +1,17 @@
 /** Says what one node's check of the backup destination means for the operator. Pure. */
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { type Comparison, comparePoints, historyStartOf } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
-import type { ChainCheck, VerificationProblem } from '../../shared/contract/services/verification.ts';
+import type {
+  Chain,
+  ChainCheck,
+  VerificationProblem,
+  VerificationReport,
+} from '../../shared/contract/services/verification.ts';
 
+/** `comparison`: of an intact chain with the node's own log. */
 export type CheckResult =
-  | (ChainCheck & { readonly isOnOwnDisk: boolean })
+  | (ChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: Comparison })
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 interface Situation {
@@ -12,6 +20,8 @@ interface Situation {
   readonly location: string;
   /** What had been sent before the check began. */
   readonly written: { readonly point: LogPoint; readonly by: string };
+  /** The chain counts even if no checksum ties it to the node's log. */
+  readonly isTrusted: boolean;
 }
 
 const NEW_BACKUP = 'The nodes take a new backup automatically. To take it immediately, test the backups.';
@@ -20,11 +30,29 @@ const GRANT_ACCESS =
   "Check the mount on that host. If the nodes' user has a different uid on each host, add it to a group that has the same gid on all of them, and give the directory that group and mode 2770. Then test the backups.";
 const CHECK_S3 = 'Check that every host reaches the same bucket and may read it. Then test the backups.';
 
-export function comparePoints(a: LogPoint, b: LogPoint): number {
-  return a.slot - b.slot || a.untilUnixMs - b.untilUnixMs;
+const FORK_CAUSE = 'as happens when hosts are restored from snapshots';
+/** Long enough for every alert receiver. Backups work again by then, so the rest of the time it is only a warning. */
+const FORK_ALERT_MS = 300_000;
+const FORK_WARNING_MS = 86_400_000;
+
+/** `testedAtUnixMs`: when an operator last tested the backups, which dismisses the notice. */
+export function forkNoticeOf(
+  { fork, end }: Chain,
+  { nowUnixMs, testedAtUnixMs }: { nowUnixMs: number; testedAtUnixMs: number },
+): VerificationReport['forkNotice'] {
+  const startUnixMs = historyStartOf(end.historyId ?? '');
+  const ageMs = nowUnixMs - startUnixMs;
+  if (fork === undefined || ageMs >= FORK_WARNING_MS || testedAtUnixMs > startUnixMs) return undefined;
+  const { revision, untilUnixMs } = fork.discarded;
+  return {
+    text: `The cluster returned to an earlier state, ${FORK_CAUSE}, and discarded an archived history that had reached revision ${revision}. The nodes took a new backup and kept the old files.`,
+    nextStep: `If you need the discarded writes, restore the point in time ${new Date(untilUnixMs).toISOString()} as a new cluster. To dismiss this notice, test the backups; otherwise it ends after ${formatDuration(FORK_WARNING_MS)}.`,
+    isAlert: ageMs < FORK_ALERT_MS,
+  };
 }
 
-export function problemOf(result: CheckResult, { name, location, written }: Situation): VerificationProblem | null {
+export function problemOf(result: CheckResult, situation: Situation): VerificationProblem | null {
+  const { name, location, written, isTrusted } = situation;
   const isDirectory = location.startsWith('/');
   if (result.kind === 'unreadable')
     return {
@@ -34,6 +62,12 @@ export function problemOf(result: CheckResult, { name, location, written }: Situ
     };
   if ('reason' in result)
     return { kind: result.kind, text: `${name} cannot verify ${location}: ${result.reason}.`, nextStep: NEW_BACKUP };
+  if (result.kind === 'intact' && result.comparison === 'differs')
+    return {
+      kind: 'forked',
+      text: `${location} holds a history that the cluster has discarded, ${FORK_CAUSE}. The current data cannot be restored from it yet.`,
+      nextStep: NEW_BACKUP,
+    };
   if (result.kind === 'empty' || comparePoints(result.chain.end, written.point) < 0)
     return written.by === name
       ? { kind: 'broken', text: `The last file that ${name} wrote to ${location} is gone.`, nextStep: NEW_BACKUP }
@@ -42,6 +76,12 @@ export function problemOf(result: CheckResult, { name, location, written }: Situ
           text: `${name} does not see the last file that ${written.by} wrote to ${location}: the destination is not shared, or the file was deleted.`,
           nextStep: isDirectory ? MOUNT_SHARE : CHECK_S3,
         };
+  if (!isTrusted && !(result.isJoined && result.comparison === 'same'))
+    return {
+      kind: 'outdated',
+      text: `${name} cannot verify ${location}: no running checksum shows that the archive continues the cluster's history.`,
+      nextStep: NEW_BACKUP,
+    };
   if (!result.isOnOwnDisk) return null;
   return {
     kind: 'ownDisk',

@@ -1,11 +1,14 @@
 /** Real verifiers in virtual time. Each node sees one of several disks at the destination's path. */
 import { expect, it } from 'vitest';
-import { backupTroubleIn } from '../../shared/contract/services/backups.ts';
+import { backupAlertIn, backupName } from '../../shared/contract/services/backups.ts';
+import { type Comparison, historyIdOf } from '../../shared/contract/services/histories.ts';
 import { bestReading, type Chain } from '../../shared/contract/services/verification.ts';
 import type { CheckResult } from './verification-problems.ts';
 import { RecoveryVerifier } from './verifier.ts';
 
 const START = Date.parse('2026-11-02T00:00:00Z');
+const CLUSTER = 'c-test0001';
+const BACKUP = backupName({ clusterName: 'test', clusterId: CLUSTER, createdAtUnixMs: START, isEncrypted: false });
 
 class Site {
   seconds = 0;
@@ -18,6 +21,10 @@ class Site {
   /** The member whose host exports the share. */
   exporter = 0;
   flaw: CheckResult | null = null;
+  comparison: Comparison = 'same';
+  isJoined = true;
+  /** These members tell their state as 0.5.0 does. */
+  earlier: number[] = [];
 
   constructor(disks: string[], skewMs = 0) {
     this.disks = disks;
@@ -31,14 +38,18 @@ class Site {
           leads: () => memberSlot === 1,
           isOnlyMember: () => disks.length === 1,
           peers: () => slots.filter((one) => one !== memberSlot),
-          tell: (to, state) => this.verifiers.get(to)?.hear(memberSlot, state),
+          tell: (to, state) =>
+            this.verifiers
+              .get(to)
+              ?.hear(memberSlot, this.earlier.includes(memberSlot) ? { ...state, recordsChecksums: undefined } : state),
           onFailure: () => undefined,
           check: async () => {
             this.checks.push(memberSlot);
             const chain = this.chains.get(disks[memberSlot - 1] ?? '');
             return (
               this.flaw ?? {
-                ...(chain ? { kind: 'intact', chain } : { kind: 'empty' }),
+                ...(chain ? { kind: 'intact', chain, points: [], isJoined: this.isJoined } : { kind: 'empty' }),
+                comparison: this.comparison,
                 isOnOwnDisk: this.exporter === memberSlot,
               }
             );
@@ -50,9 +61,11 @@ class Site {
     }
   }
 
-  async write(lastWriter: number): Promise<this> {
-    const end = { slot: ++this.slot, revision: this.slot, untilUnixMs: START + this.seconds * 1000 };
-    this.chains.set(this.disks[lastWriter - 1] ?? '', { backup: 'first', end, lastWriter });
+  async write(lastWriter: number, fork?: Chain['fork']): Promise<this> {
+    const untilUnixMs = START + this.seconds * 1000;
+    const historyId = fork ? historyIdOf(CLUSTER, untilUnixMs) : CLUSTER;
+    const end = { slot: ++this.slot, revision: this.slot, untilUnixMs, historyId };
+    this.chains.set(this.disks[lastWriter - 1] ?? '', { backup: BACKUP, end, lastWriter, fork });
     this.verifiers.get(lastWriter)?.onWritten(end);
     return this.pass(10);
   }
@@ -73,12 +86,18 @@ class Site {
 
   get trouble() {
     const calm = { lastAtUnixMs: 0, trouble: null, lookedAtUnixMs: 0, isSettled: true };
-    return backupTroubleIn([...this.verifiers.values()].map((one) => ({ ...calm, verification: one.report() })))?.text;
+    return backupAlertIn([...this.verifiers.values()].map((one) => ({ ...calm, verification: one.report() })))?.text;
   }
 }
 
 const shared = () => ['share', 'share', 'share'];
-const BROKEN = { kind: 'broken', reason: 'it is damaged', backupAtUnixMs: START, isOnOwnDisk: false } as const;
+const BROKEN = {
+  kind: 'broken',
+  reason: 'it is damaged',
+  backupAtUnixMs: START,
+  isOnOwnDisk: false,
+  comparison: 'same',
+} as const;
 
 it.for([0, 60_000, -60_000])(
   'has each file checked once, by the other follower, with clocks %i ms apart',
@@ -128,6 +147,60 @@ it('asks for ever fewer backups if they do not help', async () => {
   expect(wanted.size).toBe(7);
 });
 
+/** The archive ends at slot 100 of a history that the nodes have discarded. */
+async function forked() {
+  const site = new Site(shared());
+  site.slot = 99;
+  await site.write(2);
+  site.comparison = 'differs';
+  await site.pass(600);
+  const discarded = { slot: 100, revision: 100, untilUnixMs: START };
+  const beginHistory = () => {
+    [site.comparison, site.slot] = ['same', 4];
+    return site.write(2, { generationId: CLUSTER, shared: null, discarded });
+  };
+  return { site, beginHistory, report: () => site.verifiers.get(3)?.report() };
+}
+
+it('verifies no discarded history, and tells of the fork for a while after a backup has begun a shorter one', async () => {
+  const { site, beginHistory, report } = await forked();
+  expect([site.reading, report()?.problem?.kind]).toEqual([null, 'forked']);
+  expect(site.verifiers.get(1)?.backupWantedAfterUnixMs).toBe(START);
+  await beginHistory();
+  expect([site.verifiedSlot, site.trouble]).toEqual([5, expect.stringContaining('had reached revision 100')]);
+  await site.pass(300);
+  expect([site.trouble, report()?.forkNotice?.isAlert]).toEqual([undefined, false]);
+  site.seconds += 86_400;
+  expect(report()?.forkNotice).toBeUndefined();
+});
+
+it('ends the notice of a fork when the operator tests the backups', async () => {
+  const { site, beginHistory, report } = await forked();
+  await beginHistory();
+  site.verifiers.get(1)?.request();
+  await site.pass(5);
+  expect([site.verifiedSlot, site.trouble, report()?.forkNotice]).toEqual([5, undefined, undefined]);
+});
+
+it('replaces an archive without checksums, but only once every node records them', async () => {
+  const site = new Site(shared());
+  [site.isJoined, site.earlier] = [false, [1, 2]];
+  await site.write(2);
+  expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([1, 0]);
+  site.earlier = [];
+  await site.pass(600);
+  expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([null, START]);
+});
+
+it('verifies a chain that is too old for a comparison only if these nodes wrote its end', async () => {
+  const [own, foreign] = [new Site(shared()), new Site(shared())];
+  own.comparison = foreign.comparison = 'unknown';
+  const end = { slot: 9, revision: 9, untilUnixMs: START };
+  foreign.chains.set('share', { backup: BACKUP, end, lastWriter: 2 });
+  foreign.verifiers.get(2)?.onWritten({ ...end, slot: 1 });
+  expect([(await own.write(2)).verifiedSlot, (await foreign.pass(10)).verifiedSlot]).toEqual([1, null]);
+});
+
 it('has every node check on request', async () => {
   const site = await new Site(shared()).write(2);
   site.disks[0] = 'own';
@@ -158,7 +231,7 @@ it('reports outdated files only if a new backup has not helped', async () => {
   const site = new Site(shared());
   site.flaw = { ...BROKEN, kind: 'outdated' };
   expect((await (await site.write(2)).pass(300)).trouble).toBeUndefined();
-  site.flaw = { ...site.flaw, backupAtUnixMs: START + 1 };
+  site.flaw = { ...BROKEN, kind: 'outdated', backupAtUnixMs: START + 1 };
   expect((await site.pass(60)).trouble).toContain('cannot verify');
 });
 

@@ -3,6 +3,8 @@
  * each backup and each archived segment, another node checks the whole chain at the destination. Every node also checks when
  * it starts, when the destination or the keys change, and on an operator's request. A new backup repairs a broken chain.
  */
+import { readBackupName } from '../../shared/contract/services/backups.ts';
+import { comparePoints } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
 import {
   bestReading,
@@ -13,7 +15,7 @@ import {
   type VerifierState,
 } from '../../shared/contract/services/verification.ts';
 import { followersFirst, type PeerLinks, PeerStates } from './peer-states.ts';
-import { type CheckResult, comparePoints, problemOf } from './verification-problems.ts';
+import { type CheckResult, forkNoticeOf, problemOf } from './verification-problems.ts';
 
 /** Everything outside the verifier. */
 export interface VerifierPort extends PeerLinks<VerifierState> {
@@ -33,6 +35,14 @@ const RETRY = { firstMs: 5000, maxMs: 60_000 };
 const LASTING_AFTER_MS = 120_000;
 /** If a new backup has not helped, the wait for the next begins with this and doubles. */
 const BACKUP_BACKOFF_MS = 120_000;
+
+/** The time of the backup that a new one must replace. undefined: the check has not found the file that is to blame. */
+function newestBackupUnixMs(result: CheckResult, { kind }: VerificationProblem): number | undefined {
+  if ('backupAtUnixMs' in result) return result.backupAtUnixMs;
+  return result.kind === 'intact' && kind !== 'broken'
+    ? readBackupName(result.chain.backup)?.createdAtUnixMs
+    : undefined;
+}
 
 /** It serves one destination and one set of keys. */
 export class RecoveryVerifier {
@@ -117,8 +127,10 @@ export class RecoveryVerifier {
   }
 
   report(): VerificationReport {
-    const { reading, doubtedVersion, ownDisk } = this.#facts;
-    const shared = { reading, doubtedVersion, ownDiskOf: ownDisk.of };
+    const { reading, doubtedVersion, ownDisk, requestedVersion } = this.#facts;
+    const times = { nowUnixMs: this.#port.nowUnixMs(), testedAtUnixMs: requestedVersion };
+    const forkNotice = reading === null ? undefined : forkNoticeOf(reading.chain, times);
+    const shared = { reading, doubtedVersion, ownDiskOf: ownDisk.of, forkNotice };
     if (this.#failure === null) return { ...shared, problem: null };
     const { problem, sinceMs } = this.#failure;
     // The first backup that replaces outdated files may take long, and the keeper reports if it fails.
@@ -129,7 +141,8 @@ export class RecoveryVerifier {
 
   #state(): VerifierState {
     const own = { checkedVersion: this.#checkedVersion, problem: this.#failure?.problem ?? null };
-    return { target: this.target, facts: this.#facts, name: this.#port.self.name, leads: this.#port.leads(), ...own };
+    const self = { name: this.#port.self.name, leads: this.#port.leads(), recordsChecksums: true };
+    return { target: this.target, facts: this.#facts, ...self, ...own };
   }
 
   #verifiers() {
@@ -161,6 +174,7 @@ export class RecoveryVerifier {
     if (port.isOnlyMember() && this.#facts.reading?.isSecondHost) this.#learn({ doubtedVersion: this.#nextVersion() });
     const [version, atUnixMs] = [this.#nextVersion(), port.nowUnixMs()];
     const known = this.#failure === null ? this.#facts.reading?.chain : this.#lastChain;
+    const verifiedBackup = this.#facts.reading?.chain.backup;
     const result = await port.check({ known: known ?? null, checksMount });
     if (result.kind !== 'unreadable') {
       this.#lastChain = result.kind === 'intact' ? result.chain : null;
@@ -168,15 +182,26 @@ export class RecoveryVerifier {
       else if (checksMount && this.#facts.ownDisk.of === memberSlot) this.#learn({ ownDisk: { version } });
     }
     this.#checkedVersion = version;
-    const problem = problemOf(result, { name, written, location: this.#location });
+    const isTrusted = result.kind === 'intact' && this.#trusts(result, verifiedBackup);
+    const problem = problemOf(result, { name, written, isTrusted, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
       const { chain } = result;
       this.#learn({ reading: { chain, by: name, isSecondHost: chain.lastWriter !== memberSlot, atUnixMs, version } });
     }
     if (problem === null) this.#failure = null;
     else this.#onProblem(problem);
-    if (problem?.kind === 'broken' || problem?.kind === 'outdated')
-      this.#askForBackup('backupAtUnixMs' in result ? result.backupAtUnixMs : written.point.untilUnixMs);
+    if (problem?.kind === 'broken' || problem?.kind === 'outdated' || problem?.kind === 'forked')
+      this.#askForBackup(newestBackupUnixMs(result, problem) ?? written.point.untilUnixMs);
+  }
+
+  /** A busy node soon forgets its checksums. A joined chain still counts if it was verified before, or these nodes wrote its end. */
+  #trusts({ chain, isJoined }: Extract<CheckResult, { kind: 'intact' }>, verifiedBackup: string | undefined): boolean {
+    // No new backup would help while a node of an earlier release may send the next file.
+    if (this.#verifiers().some(({ recordsChecksums }) => !recordsChecksums)) return true;
+    const { slot, checksum } = this.#facts.written?.point ?? {};
+    return (
+      isJoined && (chain.backup === verifiedBackup || (chain.end.slot === slot && chain.end.checksum === checksum))
+    );
   }
 
   #onProblem(problem: VerificationProblem): void {

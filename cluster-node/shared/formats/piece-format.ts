@@ -101,6 +101,11 @@ export class PieceReader {
     this.#nextSlot = expected.firstSlot;
   }
 
+  /** null: it has not arrived yet. */
+  get head(): PieceHead | null {
+    return this.#head;
+  }
+
   /** The entries that these bytes complete. Their values may share the memory of any chunk, so do not reuse that. */
   add(chunk: Uint8Array): Pick<Entry, 'slot' | 'value'>[] {
     const queue = this.#queue;

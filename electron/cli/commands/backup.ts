@@ -13,6 +13,7 @@ import {
   describeBackupSettings,
   describeCopies,
   describeGap,
+  describeOrigin,
   KEEP_FORMS,
   readKeep,
   type ScheduledBackup,
@@ -228,10 +229,11 @@ function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof f
       ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`
       : `${begin(from)} to ${showTime(to.atUnixMs)}`;
   const rows = [
-    ...periods.map(({ clusterId, generation, from, to }) => ({
-      atUnixMs: from.atUnixMs,
-      text: `${span(from, to)}  ${nameOf(clusterId)}  revisions ${from.revision} to ${to.revision}${generation > 1 ? `, generation ${generation}` : ''}`,
-    })),
+    ...periods.map((period) => {
+      const { clusterId, from, to } = period;
+      const revisions = `revisions ${from.revision} to ${to.revision}${describeOrigin(period)}`;
+      return { atUnixMs: from.atUnixMs, text: `${span(from, to)}  ${nameOf(clusterId)}  ${revisions}` };
+    }),
     ...gaps.map((gap) => ({
       atUnixMs: gap.from.atUnixMs,
       text: `${showTime(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeGap(gap)}`,
@@ -255,7 +257,7 @@ function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeo
   const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
   const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
   if ('copies' in backup)
-    return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}`;
+    return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}${backup.isDiscarded ? '  (discarded history)' : ''}`;
   return `${head}  ${path}${backup.isCutOff ? '  (truncated)' : backup.isThere ? '' : '  (no longer there)'}`;
 }
 

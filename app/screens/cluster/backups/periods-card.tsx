@@ -5,6 +5,7 @@ import {
   couldSendLog,
   describeGap,
   describeLoss,
+  describeOrigin,
   type Loss,
   WITHOUT_LOG,
 } from '../../../../electron/contract/scheduled-backups.ts';
@@ -75,11 +76,10 @@ function Problems({ cluster }: { cluster: ClusterView }) {
 
 function Periods({ periods, gaps }: Restorable) {
   const rows = [
-    ...periods.map(({ from, to, generation }) => ({
-      from,
-      to,
+    ...periods.map((period) => ({
+      ...period,
       isGap: false,
-      text: `backup and log: revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${generation > 1 ? `, generation ${generation}` : ''}`,
+      text: `backup and log: revisions ${formatCount(period.from.revision)} to ${formatCount(period.to.revision)}${describeOrigin(period)}`,
     })),
     ...gaps.map((gap) => ({ ...gap, isGap: true, text: `gap: ${describeGap(gap)}` })),
   ];

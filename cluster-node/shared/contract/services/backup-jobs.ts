@@ -13,8 +13,10 @@ import {
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
+import { forkSchema } from './histories.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
 import { pieceNameSchema, pieceSchema } from './pieces.ts';
+import { pointSchema, storeEndsSchema } from './shipping.ts';
 import { chainSchema, keyIdSchema } from './verification.ts';
 
 const reachedStoreSchema = z.discriminatedUnion('kind', [
@@ -81,6 +83,18 @@ export function unreadNotesIn(printed: string): UnreadNote[] {
   });
 }
 
+/** The ends of a generation's current history at the destination. */
+export const archivedSchema = storeEndsSchema.extend({
+  fork: forkSchema.optional(),
+  /** The ends of its last files, in the order of their slots. */
+  points: z.array(pointSchema).default([]),
+});
+export type Archived = z.infer<typeof archivedSchema>;
+
+/** The running checksums before a segment's first slot and after its last. The sender may not know the first. */
+const linkSchema = z.object({ before: z.number().optional(), after: z.number() });
+export type Link = z.infer<typeof linkSchema>;
+
 /** The node's own backups, on the disk of its log. */
 const own = { folder: z.string(), keepFreeBytes: z.number() };
 
@@ -120,15 +134,20 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     isFirst: z.boolean(),
     /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
     sentBy: z.number().int().optional(),
+    link: linkSchema.optional(),
     recipients: z.array(z.string()),
     store: reachedStoreSchema,
   }),
-  /** Prints `StoreEnds`. It need not look at pieces before that time. */
+  /** Prints `Archived`. It need not look at pieces before that time. */
   z.object({
     kind: z.literal('findEnds'),
     store: reachedStoreSchema,
     generationId: generationIdSchema,
     sinceUnixMs: z.number(),
+    /** If the newest backup's note cannot be read, an older one counts. */
+    skipsUnreadable: z.boolean().optional(),
+    /** Prints the points of all histories up to this slot instead, to find where a new history has left them. */
+    sharedUpTo: z.number().optional(),
   }),
   /** Prints `ChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
   z.object({

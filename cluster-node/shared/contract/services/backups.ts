@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { authoritiesSchema } from '../cluster/authorities.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
+import { forkSchema } from './histories.ts';
 import { pointSchema } from './shipping.ts';
 import { keyIdSchema, verificationReportSchema } from './verification.ts';
 
@@ -136,6 +137,10 @@ export const backupNoteSchema = z.object({
   /** Where in which log it was taken, so that pieces can continue it. Earlier releases note neither. */
   slot: z.number().int().min(0).optional(),
   generationId: generationIdSchema.optional(),
+  /** The running checksum after its slot. Missing before 0.6.0. */
+  checksum: z.number().optional(),
+  /** Only at the destination, in a history that began with a fork. `generationId` is then the ID of that history. */
+  fork: forkSchema.optional(),
   /** The keys that it is encrypted to. Missing before 0.5.0. */
   keyId: keyIdSchema.optional(),
   /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
@@ -200,6 +205,13 @@ export const backupReportSchema = z.object({
   verification: verificationReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
+
+/** What opens an incident and sends an alert: a failure, or else a recent fork. */
+export function backupAlertIn(reports: readonly BackupReport[]): BackupTrouble | null {
+  const notice = reports.map(({ verification }) => verification?.forkNotice).find((one) => one?.isAlert);
+  const ofFork = notice && ({ condition: 'backupFailed', text: notice.text, nextStep: notice.nextStep } as const);
+  return backupTroubleIn(reports) ?? ofFork ?? null;
+}
 
 /** A node may be behind: the others may know of a later backup, or have seen since that all is well. */
 export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble | null {

@@ -2,7 +2,9 @@
 import * as z from 'zod';
 import type { BackupNote } from './backups.ts';
 import { parseGenerationId } from '../cluster/generation.ts';
+import { discardedIn, type Fork, forksIn, generationOfHistory, withSharedFiles } from './histories.ts';
 import type { Piece } from './pieces.ts';
+import type { LogPoint } from './shipping.ts';
 
 const momentSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
 export type Moment = z.infer<typeof momentSchema>;
@@ -16,6 +18,8 @@ const periodSchema = z.object({
   generationId: z.string(),
   from: momentSchema,
   to: momentSchema,
+  /** The cluster has discarded these revisions in a fork. Their times lead to them, but their numbers may not. */
+  isDiscarded: z.literal(true).optional(),
 });
 export type Period = z.infer<typeof periodSchema>;
 
@@ -34,7 +38,7 @@ export type Gap = z.infer<typeof gapSchema>;
 export const restorableSchema = z.object({ periods: z.array(periodSchema), gaps: z.array(gapSchema) });
 export type Restorable = z.infer<typeof restorableSchema>;
 
-type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId'>;
+type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId' | 'fork'>;
 
 /**
  * The unbroken row of pieces that continues a backup, in the order of a replay. A piece may begin with slots that are
@@ -65,11 +69,18 @@ function rowAfter<T extends Piece>({ slot, createdAtUnixMs }: Base, ordered: rea
 type FoundPiece = Piece & { readonly flaw?: string };
 
 /** The backups and pieces may be of several clusters, and may be given twice. */
-export function restorableOf(backups: readonly Base[], pieces: readonly FoundPiece[]): Restorable {
+export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[]): Restorable {
+  const { backups, pieces } = withSharedFiles({ backups: notes, pieces: found });
+  const discarded = discardedIn(backups);
   const piecesOf = Map.groupBy(pieces, ({ generationId }) => generationId);
-  const all = [...Map.groupBy(backups, ({ generationId }) => generationId)]
+  const ofAllHistories = [...Map.groupBy(backups, ({ generationId }) => generationId)]
     .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(piecesOf.get(id) ?? []))))
-    .sort((a, b) => a.generation - b.generation || a.from.revision - b.from.revision);
+    .sort(oldestFirst);
+  const all = ofAllHistories.filter(({ generationId }) => !discarded.has(generationId));
+  const forks = forksIn(backups);
+  const lost = ofAllHistories
+    .filter(({ generationId }) => discarded.has(generationId))
+    .flatMap((period) => discardedPartOf(period, discarded.get(period.generationId), forks.get(period.generationId)));
   const gaps = [...Map.groupBy(all, ({ clusterId }) => clusterId).values()].flatMap((periods) =>
     periods.flatMap(({ clusterId, generationId, to: from, isOpen }, at): Gap[] => {
       const next = periods[at + 1];
@@ -78,13 +89,34 @@ export function restorableOf(backups: readonly Base[], pieces: readonly FoundPie
       return [{ clusterId, cause, from, to: next.from }];
     }),
   );
-  return { periods: all.map((period) => periodSchema.parse(period)), gaps };
+  const periods = [...all, ...lost].sort(oldestFirst).map((period) => ({
+    ...periodSchema.parse(period),
+    generationId: generationOfHistory(period.generationId, notes),
+  }));
+  return { periods, gaps };
+}
+
+const oldestFirst = (a: Period, b: Period) =>
+  a.generation - b.generation || a.from.revision - b.from.revision || a.from.atUnixMs - b.from.atUnixMs;
+
+/** Leaves out what the period shares with the current history, or with the history that its own `fork` has left. */
+function discardedPartOf(
+  period: Period & { lastSlot: number },
+  sharedWithCurrent: LogPoint | null | undefined,
+  fork: Fork | undefined,
+): Period[] {
+  const shared = sharedWithCurrent ?? fork?.shared;
+  if (shared && period.lastSlot <= shared.slot) return [];
+  if (!shared || shared.untilUnixMs <= period.from.atUnixMs) return [{ ...period, isDiscarded: true }];
+  // An earlier time means the history that served before this one.
+  const atUnixMs = Math.max(shared.untilUnixMs, fork?.discarded.untilUnixMs ?? 0);
+  return [{ ...period, from: { atUnixMs, revision: shared.revision }, isDiscarded: true }];
 }
 
 /** `isOpen`: the store has pieces of later slots, which the period does not reach. */
 function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundPiece[]) {
   const { clusterId, number: generation } = parseGenerationId(generationId);
-  const periods: (Period & { isOpen: boolean })[] = [];
+  const periods: (Period & { isOpen: boolean; lastSlot: number })[] = [];
   const intact = ordered.filter(({ flaw }) => flaw === undefined);
   let reachedSlot = -1;
   for (const backup of backups.toSorted(
@@ -102,7 +134,7 @@ function periodsOf(generationId: string, backups: readonly Base[], ordered: read
     reachedSlot = last.lastSlot;
     const to = { atUnixMs: Math.max(last.untilUnixMs, createdAtUnixMs), revision: last.revision };
     const isOpen = reachedSlot < (ordered.at(-1)?.lastSlot ?? 0);
-    periods.push({ clusterId, generation, generationId, from, to, isOpen });
+    periods.push({ clusterId, generation, generationId, from, to, isOpen, lastSlot: reachedSlot });
   }
   return periods;
 }

@@ -8,6 +8,7 @@ import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts'
 const whole = z.number().int().min(0);
 
 export const pieceSchema = z.object({
+  /** After a fork, the ID of the history (histories.ts). */
   generationId: generationIdSchema,
   firstSlot: whole.min(1),
   /** `firstSlot - 1`: it has no entries. */
@@ -42,7 +43,7 @@ export function pieceNameStart(clusterId: string, untilUnixMs: number): string {
 
 export function pieceName(piece: Piece, { isEncrypted }: { readonly isEncrypted: boolean }): string {
   const { clusterId, number, startedAtUnixMs } = parseGenerationId(piece.generationId);
-  const generation = number === 1 ? 'g1' : `g${number}-${startedAtUnixMs}`;
+  const generation = number === 1 && startedAtUnixMs === 0 ? 'g1' : `g${number}-${startedAtUnixMs}`;
   const content = `s${piece.firstSlot}-${piece.lastSlot}.r${piece.revision}`;
   return `${pieceNameStart(clusterId, piece.untilUnixMs)}.${generation}.${content}.piece${isEncrypted ? '.age' : ''}`;
 }

@@ -2,10 +2,18 @@
 import * as z from 'zod';
 
 /** A place in the log. Every write that was acknowledged before its time is at or below its slot. */
-export const pointSchema = z.object({ slot: z.number().int(), revision: z.number().int(), untilUnixMs: z.number() });
+export const pointSchema = z.object({
+  slot: z.number().int(),
+  revision: z.number().int(),
+  untilUnixMs: z.number(),
+  /** The running checksum after the slot. Missing: unknown. */
+  checksum: z.number().optional(),
+  /** See histories.ts. Missing before 0.6.0. */
+  historyId: z.string().optional(),
+});
 export type LogPoint = z.infer<typeof pointSchema>;
 
-/** What a store has of one generation: its newest backup, and the end of the pieces that lead to it or continue it. */
+/** What a store has of one history: its newest backup, and the end of the pieces that lead to it or continue it. */
 export const storeEndsSchema = z.object({ backup: pointSchema.nullable(), log: pointSchema.nullable() });
 export type StoreEnds = z.infer<typeof storeEndsSchema>;
 

@@ -1,5 +1,6 @@
 /** How the nodes verify the recovery point: the latest point that the backup destination alone can restore. */
 import * as z from 'zod';
+import { forkSchema } from './histories.ts';
 import { pointSchema } from './shipping.ts';
 
 /** Identifies a set of encryption keys. */
@@ -11,12 +12,21 @@ export const chainSchema = z.object({
   end: pointSchema,
   /** The member slot of the node that wrote the last file. */
   lastWriter: z.number().int(),
+  /** How its history began, unless that is the generation's first. */
+  fork: forkSchema.optional(),
 });
 export type Chain = z.infer<typeof chainSchema>;
 
 /** What one host finds at the destination. */
 export const chainCheckSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('intact'), chain: chainSchema }),
+  z.object({
+    kind: z.literal('intact'),
+    chain: chainSchema,
+    /** The ends of its last files. */
+    points: z.array(pointSchema).default([]),
+    /** The running checksums show that each segment continues the file before it. */
+    isJoined: z.boolean().default(false),
+  }),
   z.object({ kind: z.literal('empty') }),
   /** `outdated`: a file is from an earlier release, key or generation. A backup after `backupAtUnixMs` repairs both. */
   z.object({ kind: z.enum(['broken', 'outdated']), reason: z.string(), backupAtUnixMs: z.number() }),
@@ -38,7 +48,7 @@ const readingSchema = z.object({
 export type Reading = z.infer<typeof readingSchema>;
 
 const problemSchema = z.object({
-  kind: z.enum(['unreadable', 'notShared', 'ownDisk', 'broken', 'outdated']).catch('broken'),
+  kind: z.enum(['unreadable', 'notShared', 'ownDisk', 'broken', 'outdated', 'forked']).catch('broken'),
   text: z.string(),
   nextStep: z.string(),
 });
@@ -65,6 +75,8 @@ export const verifierStateSchema = z.object({
   facts: factsSchema,
   name: z.string(),
   leads: z.boolean(),
+  /** It records running checksums with the files that it sends. Missing before 0.6.0. */
+  recordsChecksums: z.boolean().optional(),
   /** When its last check began, and what was wrong. */
   checkedVersion: version,
   problem: problemSchema.nullable(),
@@ -77,6 +89,8 @@ export const verificationReportSchema = z.object({
   ownDiskOf: z.number().int().optional(),
   /** What this node has found. Once it `isLasting`, it opens an incident and sends an alert. */
   problem: problemSchema.extend({ isLasting: z.boolean() }).nullable(),
+  /** The archive has recently continued in a new history. */
+  forkNotice: z.object({ text: z.string(), nextStep: z.string(), isAlert: z.boolean() }).optional(),
 });
 export type VerificationReport = z.infer<typeof verificationReportSchema>;
 

@@ -12,6 +12,7 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { discardedIn, isDiscardedAt } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/shared/formats/piece-listing.ts';
@@ -168,10 +169,16 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
       const known = byName.get(note.name) ?? { ...note, path: copy.location, copies: [] };
       byName.set(note.name, { ...known, copies: [...known.copies, copy] });
     }
+  const stored = listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes));
+  const discarded = discardedIn(stored);
+  const lost = new Set(stored.filter((note) => isDiscardedAt(note, discarded)).map(({ name }) => name));
+  const backups = [...byName.values()].map((one) =>
+    lost.has(one.name) ? { ...one, isDiscarded: true as const } : one,
+  );
   const segments = bestCopiesOf(listings.flatMap(({ place, pieces = [] }) => pieces.map((one) => ({ ...one, place }))));
   const flawed = segments.filter(({ flaw }) => flaw).sort((a, b) => b.untilUnixMs - a.untilUnixMs);
   return {
-    backups: [...byName.values()].sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
+    backups: backups.sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
     unknown: [
       ...listings.flatMap(({ place, reason }) => (reason === null ? [] : { place: place.location, reason })),
       ...unreadIn(listings).map(({ place, unread, reason }) => ({ place: `${place.location}/${unread}`, reason })),
@@ -180,10 +187,7 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
         reason: flaw === 'truncated' ? 'it is empty or truncated' : 'permission denied',
       })),
     ],
-    ...restorableOf(
-      listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes)),
-      segments,
-    ),
+    ...restorableOf(stored, segments),
   };
 }
 

@@ -43,7 +43,9 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   // The nodes that are away may hold all copies.
   if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { trouble };
   const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
-  return { lastAtUnixMs, trouble, ...(pruned?.warning && { warning: pruned.warning }) };
+  const [fork] = reports.flatMap(({ verification }) => verification?.forkNotice ?? []);
+  const warning = [fork?.text, fork?.nextStep, pruned?.warning].filter(Boolean).join(' ');
+  return { lastAtUnixMs, trouble, ...(warning && { warning }) };
 }
 
 /** A node with earlier duties may report on another destination or other keys. */

@@ -1,5 +1,5 @@
 /** Gives the judge what this console knows of a cluster. */
-import { backupTroubleIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import { backupAlertIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { judge, type Verdict } from '../../../../cluster-node/shared/judgement/judge.ts';
@@ -26,7 +26,7 @@ function evidenceOf(status: ClusterStatus): Evidence {
     voters: status.voters,
     nodes: status.evidence,
     certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
-    backupTrouble: backupTroubleIn(members.flatMap(({ sample }) => sample?.backups ?? [])),
+    backupTrouble: backupAlertIn(members.flatMap(({ sample }) => sample?.backups ?? [])),
     // The probes of a slow console time out by themselves.
     consolePaths: consoleProbes.filter(
       ({ state }) => !isConsoleSlow || (state !== 'dropped' && state !== 'unanswered'),

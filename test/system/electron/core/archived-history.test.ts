@@ -138,6 +138,23 @@ it('says where a stalled archive ends, and that another generation is not read',
   await expectCause(/another generation/);
 });
 
+it('reads nothing from a discarded history, also if it was loaded before the fork', async () => {
+  const store = await afterDeletion();
+  await store.ship();
+  const { cluster, kv } = store;
+  const reasons = async () => (await kv.changes(deletions)).unread?.reasons;
+  expect(await reasons()).toBeUndefined();
+  cluster.fork = { text: 'It has forked.', nextStep: 'Wait.' };
+  expect(await reasons()).toEqual([expect.stringContaining('It has forked.')]);
+  const discarded = { slot: 9, revision: 9, untilUnixMs: 0 };
+  [cluster.fork, cluster.historyId] = [undefined, `${cluster.generationId}/1/1000`];
+  await store.backUp({
+    generationId: cluster.historyId,
+    fork: { generationId: cluster.generationId, shared: null, discarded },
+  });
+  expect(await reasons()).toEqual([expect.stringContaining('begins with the backup at revision 9')]);
+});
+
 it('leads with the time of the compaction if there is no archive', async () => {
   const { withoutArchive: kv, target } = await afterDeletion();
   const words = /^The history was compacted up to 2026-.*revision 9\. There is no archived log/;

@@ -5,6 +5,8 @@ import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeySelection } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { currentHistoryOf } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { bestReading } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import type { HistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
 import { formatZonedTime } from '../../../../contract/times.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
@@ -15,7 +17,7 @@ import type { MomentParts } from '../../restore/moment/moments.ts';
 import { flawOf, replayRoute, type StoredFile } from '../../restore/moment/reach.ts';
 import type { Flaw } from '../../restore/moment/refusals.ts';
 import type { ReplayProgram } from '../../restore/moment/replay-process.ts';
-import { type Archived, gapIn, isBehind, type Revisions, routeOver } from './coverage.ts';
+import { type Archived, ArchiveGap, gapIn, isBehind, type Revisions, routeOver } from './coverage.ts';
 import { type HistoryProcess, type Started, startHistory } from './history-process.ts';
 
 const POLL_MS = 2000;
@@ -26,9 +28,18 @@ const MAX_UNREAD = 3;
 const IDLE_MS = 600_000;
 const NARROW_AT_BYTES = 512 * 2 ** 20;
 
+export interface ArchivingCluster {
+  readonly generationId: string;
+  readonly isArchiving: boolean;
+  /** The history that the nodes have verified at the destination. */
+  readonly historyId?: string | undefined;
+  /** The nodes report that the destination holds only a history that they have discarded. */
+  readonly fork?: { readonly text: string; readonly nextStep: string } | undefined;
+}
+
 export interface ArchiveParts {
   /** null: the cluster has no backup destination. */
-  readonly describe: (clusterId: string) => { generationId: string; isArchiving: boolean } | null;
+  readonly describe: (clusterId: string) => ArchivingCluster | null;
   readonly list: (clusterId: string) => Promise<Stored>;
   readonly inFolder: <T>(work: (folder: string) => Promise<T>) => Promise<T>;
   /** Waits before the destination is listed again. */
@@ -43,7 +54,13 @@ export function archiveParts(parts: MomentParts): ArchiveParts {
     describe(clusterId) {
       const cluster = parts.store.cluster(clusterId);
       const isArchiving = cluster.settings?.recordChanges === true;
-      return cluster.duties?.backups?.store ? { generationId: generationIdOf(cluster), isArchiving } : null;
+      if (!cluster.duties?.backups?.store) return null;
+      const reports = parts.nodes
+        .status(clusterId)
+        .members.flatMap(({ sample }) => sample?.backups?.verification ?? []);
+      const fork = reports.flatMap(({ problem }) => problem ?? []).find(({ kind }) => kind === 'forked');
+      const historyId = bestReading(reports)?.chain.end.historyId;
+      return { generationId: generationIdOf(cluster), isArchiving, historyId, fork };
     },
     list: (cluster) => findStored(parts, { cluster, target: { kind: 'latest' } }),
     inFolder: (work) => parts.fetched.inFolder(work),
@@ -63,7 +80,7 @@ export interface ArchiveRequest {
 
 interface Cached {
   readonly history: HistoryProcess;
-  /** The generation and a digest of the secret key, so that nobody reads decrypted values without that key. */
+  /** The history and a digest of the secret key, so that nobody reads decrypted values without that key. */
   readonly owner: string;
   readonly keys: KeySelection;
   users: number;
@@ -93,7 +110,9 @@ export class Archives {
 
   async list(clusterId: string): Promise<Archived> {
     const all = await this.#parts.list(clusterId);
-    const current = this.#parts.describe(clusterId)?.generationId ?? clusterId;
+    const { generationId: generation = clusterId, fork } = this.#parts.describe(clusterId) ?? {};
+    if (fork) throw new ArchiveGap({ message: fork.text, nextStep: fork.nextStep }, null);
+    const current = currentHistoryOf(generation, all.backups);
     return {
       ...all,
       backups: all.backups.filter(({ generationId }) => generationId === current),
@@ -118,7 +137,8 @@ export class Archives {
   }
 
   #labelsOf({ clusterId, identity, keys }: ArchiveRequest) {
-    const owner = `${this.#parts.describe(clusterId)?.generationId} ${hash('sha256', identity)}`;
+    const { generationId, historyId = generationId, fork } = this.#parts.describe(clusterId) ?? {};
+    const owner = `${fork ? 'forked' : historyId} ${hash('sha256', identity)}`;
     return { owner, keys };
   }
 

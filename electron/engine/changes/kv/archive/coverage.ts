@@ -14,7 +14,7 @@ export interface Revisions {
   readonly isToEnd?: boolean;
 }
 
-/** The files of the cluster's current generation. */
+/** The files of the cluster's current generation and history. */
 export interface Archived extends Stored {
   readonly hasEarlierGeneration: boolean;
 }

@@ -4,6 +4,7 @@ import {
   locationOf,
   readBackupName,
 } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { withSharedFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { bestCopiesOf, type ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { ReplayRequest } from '../../../../contract/restore.ts';
@@ -171,7 +172,7 @@ async function storedOf({ location }: Store, backups: Backups, ofBackups: readon
   const seen = listings.flatMap((one) =>
     one.pieces ? { backups: backupNamesIn(one), segments: one.pieces.map(({ name }) => name) } : [],
   );
-  return { clusterName, location, backups, pieces: bestCopiesOf(copies), unknown, seen };
+  return { clusterName, location, ...withSharedFiles({ backups, pieces: bestCopiesOf(copies) }), unknown, seen };
 }
 
 export function notRead({ location }: BackupPlace, reason: string, advice?: ReturnType<typeof adviceFor>) {

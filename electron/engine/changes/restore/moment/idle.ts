@@ -1,9 +1,9 @@
 /** An idle cluster archives a segment only every ten minutes. Its nodes can vouch for the time since the last one. */
-import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { generationOfHistory } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { pieceName } from '../../../../../cluster-node/shared/contract/services/pieces.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { EtcdClient } from '../../../hosts/etcd/client.ts';
-import type { StoredCluster } from '../../../state/store/records.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
 import type { Stored } from './find-store.ts';
 import { generationAt } from './pure/route.ts';
@@ -20,17 +20,17 @@ export async function withIdleTime(parts: Parts, stored: Stored, target: Restore
   const last = generationAt({ kind: 'latest' }, stored).at(-1);
   if (backup === undefined || last === undefined || last.atUnixMs >= target.atUnixMs) return stored;
   const { generationId, slot, revision } = last;
-  const cluster = parts.store.getCluster(backup.clusterId);
-  if (cluster === null || generationIdOf(cluster) !== generationId) return stored;
-  const end = await confirmedEnd(parts, cluster);
+  const end = await confirmedEnd(parts, generationOfHistory(generationId, stored.backups));
   if (end?.slot !== slot || end.revision !== revision) return stored;
   const idle = { generationId, firstSlot: slot + 1, lastSlot: slot, revision, untilUnixMs: target.atUnixMs };
   const piece = { ...idle, name: pieceName(idle, backup), isEncrypted: backup.isEncrypted, place: backup.place };
   return { ...stored, pieces: [...stored.pieces, piece] };
 }
 
-/** The end of the log, with every write that was acknowledged before this call. null: no quorum confirms it. */
-async function confirmedEnd({ store, ways }: Parts, cluster: StoredCluster) {
+/** The end of the log, with every write that was acknowledged before this call. null: no quorum of that generation confirms it. */
+export async function confirmedEnd({ store, ways }: Parts, generationId: string) {
+  const cluster = store.getCluster(parseGenerationId(generationId).clusterId);
+  if (cluster === null || generationIdOf(cluster) !== generationId) return null;
   for (const way of await ways.asConsole(cluster, store.listMembers(cluster.clusterId))) {
     const client = new EtcdClient(way);
     try {

@@ -13,9 +13,10 @@ import type { ClusterContext } from '../../install/host/context.ts';
 import { begunBy, noteReplay, sourceNameOf } from './begun.ts';
 import type { Progress, Work } from './fetch.ts';
 import { findStored } from './find-store.ts';
-import { withIdleTime } from './idle.ts';
+import { confirmedEnd, withIdleTime } from './idle.ts';
 import { missingFiles } from './pure/verdict.ts';
 import { type Description, reach } from './reach.ts';
+import { notArchivedYet } from './refusals.ts';
 import { factsOf, rehearse } from './rehearse.ts';
 
 const TOLD_EVERY_MS = 250;
@@ -77,13 +78,17 @@ export class Moments {
     const claims = target.kind === 'latest' ? parts.store.listClusters().map((one) => factsOf(parts, one)) : [];
     const stored = await withIdleTime(parts, await findStored(parts, { ...request, target }), target);
     await mkdir(folder, { mode: 0o700 });
-    const { description, route } = await reach(
+    const { description, route, generationId, isDiscarded } = await reach(
       stored,
       { resources: parts.resources, target, to: snapshot },
       { ...work, folder },
     );
     await rm(folder, { recursive: true });
-    const claim = claims.find(({ generationId }) => generationId === route.end.generationId);
+    if (isDiscarded && target.kind === 'revision') {
+      const end = await confirmedEnd(parts, generationId);
+      if (end !== null && end.revision >= target.revision) throw notArchivedYet({ ...stored, target });
+    }
+    const claim = claims.find((one) => one.generationId === generationId);
     const missing = claim && missingFiles(claim, { destination: stored.location, point: route.end });
     if (missing) description.replayed?.doubts.push(missing.message);
     if (begun !== null && target.kind === 'time') description.replayed?.doubts.push(KEEPS_MOMENT);

@@ -7,6 +7,11 @@ import type {
   RestoreTarget,
   UnusableFile,
 } from '../../../../../cluster-node/shared/contract/services/replay.ts';
+import {
+  discardedIn,
+  generationOfHistory,
+  isDiscardedAt,
+} from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import type { ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
@@ -20,6 +25,8 @@ import { type ReplayWatch, runReplay } from './replay-process.ts';
 /** After so many files, it is the store that fails. */
 const MOST_UNREAD = 3;
 const MOST_DOUBTS = 10;
+const DISCARDED =
+  'This point in time is in a history that the cluster discarded when it returned to an earlier state. The current history may have other data at the same revision.';
 
 export type StoredFile = Placed<BackupNote | ListedPiece>;
 type Way = Route<Placed<BackupNote>, Placed<ListedPiece>>;
@@ -30,6 +37,9 @@ export interface Reached {
   readonly description: Description;
   readonly keys: number;
   readonly route: Way;
+  readonly generationId: string;
+  /** The cluster has discarded the restored writes in a fork. */
+  readonly isDiscarded: boolean;
 }
 
 interface Order {
@@ -79,7 +89,9 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Reac
     if (result.kind === 'reached') {
       const { slot, revision, pieces, revisionAtUnixMs, nodeVersion } = result;
       const { clusterId, clusterName, nodeName, name: backup } = way.backup;
+      const isDiscarded = isDiscardedAt({ ...way.end, slot }, discardedIn(all.backups));
       const doubts = [
+        ...(isDiscarded ? [DISCARDED] : []),
         ...all.unknown,
         ...[...flaws.values()].map((flaw) => `The point in time was reached although ${sayFlaw(flaw)}.`),
       ];
@@ -88,7 +100,8 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Reac
       const replayed = { from: all.location, backup, pieces, revisionAtUnixMs, doubts: doubts.slice(0, MOST_DOUBTS) };
       const origin = { clusterId, clusterName, nodeName, nodeVersion };
       const description = { formatVersion: 1, ...origin, slot, revision, createdAtUnixMs, replayed } as const;
-      return { description, keys: result.keys, route: way };
+      const generationId = generationOfHistory(way.end.generationId, all.backups);
+      return { description, keys: result.keys, route: way, generationId, isDiscarded };
     }
     const { file, trouble } = result;
     leftOut.add(file);

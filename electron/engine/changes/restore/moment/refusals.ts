@@ -30,6 +30,10 @@ const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?:
     'that point is between the last archived data of one generation and the first backup of the next',
     'If the backups had another destination at that time, specify that destination. Writes that were never archived may be in the data that a restore has set aside.',
   ],
+  discarded: [
+    "the cluster's current history is not archived at that revision, and a history that it has discarded may have other data there",
+    'To restore from the discarded history, specify a time instead of a revision.',
+  ],
   noLog: ['the destination has backups, but no archived log', 'The log is archived only while changes are recorded.'],
 };
 
@@ -74,6 +78,16 @@ export function withRehearsalAdvice(error: unknown): unknown {
     return error;
   const nextStep = 'Run a backup test, which takes a new backup, or put intact files back. Then rehearse again.';
   return new FailureError({ ...error.failure, nextStep, remedies: [] });
+}
+
+/** The cluster has that revision, but the destination has only the revision of that number from a discarded history. */
+export function notArchivedYet({ clusterName, target }: Wanted): FailureError {
+  const [cause, advice] = causes.discarded;
+  return new FailureError({
+    kind: 'noSuchMoment',
+    message: `${clusterName} cannot be restored to ${sayTarget(target)}: ${cause}. Nothing was changed.`,
+    nextStep: `Try again in a minute. ${advice}`,
+  });
 }
 
 export function notRecorded({ clusterName, target }: Wanted, revision: number): FailureError {

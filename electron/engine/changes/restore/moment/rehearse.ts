@@ -46,7 +46,7 @@ async function restoreAndJudge(
   const stored = await findStored(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
   const order = { resources: parts.resources, target, to: join(work.folder, 'result') };
   const restore = (identity: string) => reach(stored, order, { ...work, identity });
-  const { description, keys, route, hasOtherKey } = owner
+  const { description, keys, route, generationId, hasOtherKey } = owner
     ? await withCurrentKeys(owner, work.identity, restore)
     : { ...(await restore(work.identity)), hasOtherKey: false };
   const { clusterId, clusterName, revision, replayed } = description;
@@ -55,7 +55,7 @@ async function restoreAndJudge(
     destination,
     seen,
     hasOtherKey,
-    point: route.end,
+    point: { ...route.end, generationId },
     nowUnixMs: startedAtUnixMs,
     doubts: replayed?.doubts ?? [],
     isDirectory: route.backup.place.kind === 'folder',
@@ -95,7 +95,8 @@ export function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): Clus
   return {
     generationId: generationIdOf(cluster),
     revision: members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision ?? null,
-    archived: reports.map(({ handling, log, sent }) => ({
+    archived: reports.map(({ handling, log, sent, verification }) => ({
+      isForked: verification?.problem?.kind === 'forked',
       destination: handling?.location ?? null,
       revision: Math.max(log?.restorable?.revision ?? 0, sent?.revision ?? 0),
     })),

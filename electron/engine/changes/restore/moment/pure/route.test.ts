@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withSharedFiles } from '../../../../../../cluster-node/shared/contract/services/histories.ts';
 import type { Piece } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
 import type { RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 import { type Holdings, routeTo } from './route.ts';
@@ -70,6 +71,38 @@ test.for<[RestoreTarget, unknown[]]>([
   [time(12), ['afterLast', 1040, undefined]],
 ])('%j leads to %j', ([target, expected]) => {
   expect(way(target)).toEqual(expected);
+});
+
+/** After minute 4, the nodes returned to slot 20 of `store`. Their backup at minute 6 began a new history. */
+function forkedStore({ isShared }: { isShared: boolean }): Holdings {
+  const generationId = `${FIRST}/1/360000`;
+  const point = (minute: number, slot: number) => ({
+    slot,
+    revision: slot,
+    untilUnixMs: minute * 60_000,
+    historyId: FIRST,
+  });
+  const fork = { generationId: FIRST, shared: isShared ? point(2, 20) : null, discarded: point(4, 40) };
+  return withSharedFiles({
+    backups: [backup(1, 10), backup(2.5, 25), { ...backup(6, 28), generationId, fork }],
+    pieces: [...store.pieces.slice(0, 3), { ...piece(7, [21, 33]), generationId }],
+  });
+}
+
+test.for<[RestoreTarget, unknown[]]>([
+  [latest, ['backup at 6', 33]],
+  [revision(15), ['backup at 1', 20]],
+  [revision(26), ['backup at 1', 20, 33]],
+  [revision(30), ['backup at 6', 33]],
+  [revision(35), ['backup at 2.5', 30, 40]],
+  [time(3.5), ['backup at 2.5', 30, 40]],
+  [time(5), ['backup at 1', 20, 33]],
+])('after a fork, %j leads to %j', ([target, expected]) => {
+  expect(way(target, forkedStore({ isShared: true }))).toEqual(expected);
+});
+
+test('a revision that the current history has not archived is not taken from a discarded one', () => {
+  expect(way(revision(26), forkedStore({ isShared: false }))).toEqual(['discarded', undefined, 28]);
 });
 
 test('an older backup stands in for a bad one, as far as the pieces reach', () => {

@@ -1,6 +1,12 @@
 /** Chooses the backup and the pieces of one cluster that lead to a target. */
 import type { BackupNote } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
 import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import {
+  currentHistoryOf,
+  discardedIn,
+  forksIn,
+  generationOfHistory,
+} from '../../../../../../cluster-node/shared/contract/services/histories.ts';
 import { piecesAfter } from '../../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { Piece } from '../../../../../../cluster-node/shared/contract/services/pieces.ts';
 import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
@@ -8,7 +14,7 @@ import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-no
 /** A write has the time at which it arrived, and may be chosen this much later. */
 export const IN_FLIGHT_MS = 10_000;
 
-type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId'>;
+type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId' | 'fork'>;
 
 export interface Holdings<B extends Note = Note, P extends Piece = Piece> {
   readonly backups: readonly B[];
@@ -17,6 +23,7 @@ export interface Holdings<B extends Note = Note, P extends Piece = Piece> {
 
 /** Where a log had come to at some time. Each backup and each piece tells one. */
 export interface Mark {
+  /** After a fork, the ID of the history. */
   readonly generationId: string;
   readonly atUnixMs: number;
   readonly revision: number;
@@ -32,7 +39,7 @@ export interface Route<B, P> {
 }
 
 export interface NoRoute {
-  readonly kind: 'beforeFirst' | 'afterLast' | 'logMissing' | 'newGeneration' | 'noLog';
+  readonly kind: 'beforeFirst' | 'afterLast' | 'logMissing' | 'newGeneration' | 'noLog' | 'discarded';
   /** The nearest moments that can be restored. */
   readonly before: Mark | null;
   readonly after: Mark | null;
@@ -60,17 +67,43 @@ function compared(mark: Mark, target: RestoreTarget): number {
   return target.kind === 'time' ? mark.atUnixMs - target.atUnixMs : mark.revision - target.revision;
 }
 
+function includes(marks: readonly Mark[], target: RestoreTarget): boolean {
+  return marks.some((mark) => compared(mark, target) <= 0) && marks.some((mark) => compared(mark, target) >= 0);
+}
+
+/**
+ * The histories that a target does not mean. A time means the history that served then. A revision means the current history,
+ * unless that has not reached it.
+ */
+function otherHistories(target: RestoreTarget, holdings: Holdings): Set<string> {
+  const { backups } = holdings;
+  if (target.kind === 'time') {
+    const later = [...forksIn(backups)].filter(([, { discarded }]) => target.atUnixMs <= discarded.untilUnixMs);
+    return new Set(later.map(([historyId]) => historyId));
+  }
+  const isReplaced = (historyId: string) => {
+    const current = currentHistoryOf(generationOfHistory(historyId, backups), backups);
+    const reaches = (file: Note | Piece) =>
+      file.generationId === current && (target.kind === 'latest' || file.revision >= target.revision);
+    return backups.some(reaches) || holdings.pieces.some(reaches);
+  };
+  return new Set([...discardedIn(backups).keys()].filter(isReplaced));
+}
+
+function without<B extends Note, P extends Piece>(histories: ReadonlySet<string>, holdings: Holdings<B, P>) {
+  const isKept = ({ generationId = '' }: Note | Piece) => !histories.has(generationId);
+  return { backups: holdings.backups.filter(isKept), pieces: holdings.pieces.filter(isKept) };
+}
+
 /** The marks of the generation that served at the target, in the order of its log. Empty: none is known to have. */
 export function generationAt(target: RestoreTarget, holdings: Holdings): Mark[] {
-  const marks = marksOf(holdings);
+  const marks = marksOf(without(otherHistories(target, holdings), holdings));
   const lastUnixMs = marks.reduce((last, { atUnixMs }) => Math.max(last, atUnixMs), 0);
   // A generation that was abandoned has a high number, but took no write, and the one before it went on.
   const mayBeLatest = (own: Mark[]) =>
     own[0]?.slot !== own.at(-1)?.slot || own.some(({ atUnixMs }) => atUnixMs === lastUnixMs);
-  const includesTarget = (own: Mark[]) =>
-    own.some((mark) => compared(mark, target) <= 0) && own.some((mark) => compared(mark, target) >= 0);
   const generations = [...Map.groupBy(marks, ({ generationId }) => generationId)]
-    .filter(([, own]) => (target.kind === 'latest' ? mayBeLatest(own) : includesTarget(own)))
+    .filter(([, own]) => (target.kind === 'latest' ? mayBeLatest(own) : includes(own, target)))
     .map(([id, own]) => ({ ...parseGenerationId(id), own, lastUnixMs: own.at(-1)?.atUnixMs ?? 0 }));
   // A lost majority may have gone on beside its recovery, which supersedes it.
   generations.sort(
@@ -134,7 +167,9 @@ function baseOf<B extends Note>(target: RestoreTarget, generationId: string, { b
     .sort((a, b) => inLog(markOfBackup(b), markOfBackup(a)))[0];
 }
 
-function noRoute(target: RestoreTarget, { all, usable }: Record<'all' | 'usable', Holdings>): NoRoute {
+function noRoute(target: RestoreTarget, holdings: Record<'all' | 'usable', Holdings>): NoRoute {
+  const others = otherHistories(target, holdings.all);
+  const [all, usable] = [without(others, holdings.all), without(others, holdings.usable)];
   const starts = usable.backups.map(markOfBackup);
   const ends = [...new Set(starts.map(({ generationId }) => generationId))].flatMap((generationId) => {
     const base = baseOf(target, generationId, usable);
@@ -152,6 +187,11 @@ function noRoute(target: RestoreTarget, { all, usable }: Record<'all' | 'usable'
   const isInGeneration = generationAt(target, all).some(({ generationId }) => generationId === before?.generationId);
   const hasLater =
     target.kind === 'latest' || after !== null || all.pieces.some((piece) => compared(markOfPiece(piece), target) >= 0);
+  const isIn = (historyId: string) => {
+    const own = marksOf(holdings.all).filter(({ generationId }) => generationId === historyId);
+    return includes(own, target);
+  };
+  if (target.kind === 'revision' && [...others].some(isIn)) return { kind: 'discarded', before, after };
   if (before === null) return { kind: 'beforeFirst', before, after };
   if (all.pieces.length === 0) return { kind: 'noLog', before, after };
   return { kind: isInGeneration ? 'logMissing' : hasLater ? 'newGeneration' : 'afterLast', before, after };

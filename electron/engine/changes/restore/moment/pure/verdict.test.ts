@@ -26,6 +26,7 @@ it.each<[string, Partial<Evidence>, Partial<ClusterFacts>, string[]]>([
   ['a backup within its schedule', old, { intervalMs: HOUR_MS }, []],
   ['less than the nodes have archived', {}, { archived }, ['missingFiles']],
   ['the same through one host', { destination: 'db1:/mnt' }, { archived }, ['missingFiles']],
+  ['a discarded history', {}, { archived: [{ destination: '/mnt', revision: 0, isForked: true }] }, ['missingFiles']],
   ['a recent copy elsewhere', { destination: '/copy' }, { archived }, []],
   ['an earlier generation', {}, { generationId: 'c-1/2/5' }, ['otherGeneration']],
   ['segments on one host', { seen: [{ ...host, segments: [] }, host] }, {}, ['notShared']],

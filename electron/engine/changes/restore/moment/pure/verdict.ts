@@ -11,8 +11,12 @@ export interface ClusterFacts {
   readonly generationId: string;
   /** null: no leader answers. */
   readonly revision: number | null;
-  /** What each node reports as archived. */
-  readonly archived: readonly { readonly destination: string | null; readonly revision: number }[];
+  /** What each node reports as archived. `isForked`: the destination holds only a history that the cluster has discarded. */
+  readonly archived: readonly {
+    readonly destination: string | null;
+    readonly revision: number;
+    readonly isForked?: boolean;
+  }[];
   /** The time between backups, or 0 if the log is archived too. */
   readonly intervalMs: number;
   /** The nodes report that backups or log archiving fail or are late. */
@@ -110,6 +114,10 @@ export function missingFiles(
   const claims = cluster.archived.filter(
     (one) => destination === one.destination || destination.endsWith(`:${one.destination}`),
   );
+  if (claims.some(({ isForked }) => isForked)) {
+    const message = 'The destination ends in a history that the cluster has discarded, and lacks the current data.';
+    return { kind: 'missingFiles', message, nextStep: BACK_UP };
+  }
   const archived = Math.max(0, ...claims.map(({ revision }) => revision));
   if (archived > point.revision) {
     const message = `The nodes have archived revision ${archived}, but the destination ends at revision ${point.revision}.`;

@@ -1,0 +1,235 @@
+/** A node whose disk returns to earlier states, with the real jobs and a real destination. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type BackupNote, backupName } from '../../shared/contract/services/backups.ts';
+import { restorableOf } from '../../shared/contract/services/periods.ts';
+import { pieceName } from '../../shared/contract/services/pieces.ts';
+import { PieceWriter } from '../../shared/formats/piece-format.ts';
+import { listedPiecesIn } from '../../shared/formats/piece-listing.ts';
+import { compareArchive, endsToContinue, type HistoryPort, placeBackups } from './archive-history.ts';
+import { endsIn } from './archive-points.ts';
+import { checkChain } from './check-chain.ts';
+import { FolderStore } from './folder-store.ts';
+import { putPiece, withoutHistoryStarts } from './piece-jobs.ts';
+import { listPieces } from './read-many.ts';
+import { S3Store } from './s3-store.ts';
+import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
+import { notesIn, putBackup, sizeOf, type Store } from './store.ts';
+
+const CLUSTER = 'c-test0001';
+const bytes = [Buffer.from('bytes')];
+
+async function directory(): Promise<Store> {
+  const path = mkdtempSync(join(tmpdir(), 'sy-fork-'));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  return new FolderStore(path);
+}
+
+async function bucket(): Promise<Store> {
+  const url = `http://127.0.0.1:${(await new StrictS3().start()).port}/bucket/prefix`;
+  return new S3Store({ kind: 's3', url, region: 'eu-central-1', ...S3_LOGIN }, { onProgress: () => undefined });
+}
+
+/** Slot N makes revision N + 1, and no checksum occurs twice. */
+class Node implements HistoryPort {
+  readonly generationId = CLUSTER;
+  readonly store: Store;
+  disk = { checksums: [0], notes: [] as BackupNote[] };
+  /** The node has forgotten the checksums before this slot. */
+  firstKnownSlot = 0;
+  #clock = 1000;
+
+  constructor(store: Store) {
+    this.store = store;
+  }
+
+  get slot(): number {
+    return this.disk.checksums.length - 1;
+  }
+
+  log = () => ({
+    appliedUpTo: this.slot,
+    checksumAt: (slot: number) => (slot < this.firstKnownSlot ? null : (this.disk.checksums[slot] ?? null)),
+  });
+
+  catchUp = async () => {};
+  find: HistoryPort['find'] = (search) => endsIn(this.store, { ...search, generationId: CLUSTER });
+
+  write(slots: number): this {
+    for (let count = 0; count < slots; count++) this.disk.checksums.push(++this.#clock);
+    return this;
+  }
+
+  /** Returns a function that returns the disk to its present state. */
+  copyDisk(): () => this {
+    const copy = structuredClone(this.disk);
+    return () => Object.assign(this, { disk: structuredClone(copy) });
+  }
+
+  async backUp(): Promise<void> {
+    const { slot } = this;
+    const named = { clusterId: CLUSTER, clusterName: 'test', createdAtUnixMs: ++this.#clock, isEncrypted: true };
+    const place = { slot, revision: slot + 1, checksum: this.disk.checksums[slot], generationId: CLUSTER };
+    const file = { ...(await sizeOf(bytes)), snapshotBytes: 1, name: backupName(named), keyId: 'none', sentBy: 1 };
+    this.disk.notes.unshift({ ...named, ...place, ...file, nodeName: 'node-1' });
+    const [placed] = await placeBackups(this, this.disk.notes);
+    if (placed) await putBackup(this.store, placed, bytes);
+  }
+
+  /** Returns whether it has found a point to continue. */
+  async archive({ hasLink = true, isEncrypted = true } = {}): Promise<boolean> {
+    const { backup, log } = await endsToContinue(this, 0);
+    const after = log ?? backup;
+    if (after === null) return false;
+    const { slot: lastSlot } = this;
+    const place = { generationId: after.historyId ?? '', firstSlot: after.slot + 1, lastSlot, revision: lastSlot + 1 };
+    const head = { ...place, untilUnixMs: ++this.#clock, checksum: this.disk.checksums[lastSlot] ?? 0 };
+    const link = hasLink ? { before: after.checksum, after: head.checksum } : undefined;
+    const order = { name: pieceName(head, { isEncrypted }), sender: { sentBy: 1, keyId: 'none', link } };
+    await putPiece(this.store, order, [new PieceWriter(head).start]);
+    return true;
+  }
+
+  async verify(): Promise<string> {
+    const found = await checkChain(this.store, { generationId: CLUSTER, keyId: 'none', known: null });
+    if (found.kind !== 'intact') return found.kind;
+    return found.isJoined ? compareArchive(this, found.points) : 'notJoined';
+  }
+
+  async periods(): Promise<string[]> {
+    const pieces = listedPiecesIn(await listPieces(this.store, { clusterId: CLUSTER }));
+    const { periods, gaps } = restorableOf(await notesIn(this.store, CLUSTER), pieces);
+    return [
+      ...periods.map(
+        ({ from, to, isDiscarded }) => `${from.revision}-${to.revision}${isDiscarded ? ' discarded' : ''}`,
+      ),
+      ...gaps.map(({ cause }) => cause),
+    ];
+  }
+}
+
+/** A backup at revision 1, and a segment up to revision 5. */
+async function begun(store: Store): Promise<Node> {
+  const node = new Node(store);
+  await node.backUp();
+  await node.write(4).archive();
+  return node;
+}
+
+describe.for([
+  { where: 'a directory', open: directory },
+  { where: 'S3', open: bucket },
+])('in $where', ({ open }) => {
+  it.for([2, 10, 20])('begins a new history that has written %i slots where the old one wrote 10', async (slots) => {
+    const node = await begun(await open());
+    const restore = node.copyDisk();
+    await node.write(10).archive();
+    expect(await node.verify()).toBe('same');
+    restore().write(slots);
+    expect([await node.verify(), await node.archive()]).toEqual(['differs', false]);
+    expect(await placeBackups(node, node.disk.notes)).toEqual([]);
+    await node.backUp();
+    await node.write(1).archive();
+    expect(await node.verify()).toBe('same');
+    expect(await node.periods()).toEqual([`1-${6 + slots}`, '5-15 discarded']);
+  });
+});
+
+it('finds a fork inside a segment, and before the newest backup', async () => {
+  const node = await begun(await directory());
+  const restore = node.write(2).copyDisk();
+  await node.write(3).archive();
+  await node.write(1).backUp();
+  await node.write(1).archive();
+  await restore().write(20).backUp();
+  await node.archive();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-27', '5-12 discarded']]);
+});
+
+it('finds a fork among backups without a log, and keeps later backups in the new history', async () => {
+  const node = new Node(await directory());
+  await node.backUp();
+  const restore = node.copyDisk();
+  await node.write(3).backUp();
+  expect(await restore().write(3).verify()).toBe('differs');
+  await node.backUp();
+  await node.write(1).backUp();
+  const [newest, first, ...older] = await placeBackups(node, node.disk.notes);
+  expect([await node.verify(), newest?.generationId, older]).toEqual(['same', first?.generationId, []]);
+  expect(newest?.fork).toMatchObject({ shared: { revision: 1 }, discarded: { revision: 4 } });
+});
+
+it.for([
+  ['the first history', ['1-6', '5-15 discarded', '5-12 discarded']],
+  ['the second history', ['1-9', '5-15 discarded', '8-12 discarded']],
+  ['the discarded history', ['1-16', '5-12 discarded']],
+] as const)('forks a second time, to a state of %s', async ([state, periods]) => {
+  const node = await begun(await directory());
+  const ofFirst = node.copyDisk();
+  await node.write(10).archive();
+  const ofDiscarded = node.copyDisk();
+  await ofFirst().write(3).backUp();
+  await node.archive();
+  const ofSecond = node.copyDisk();
+  await node.write(4).archive();
+  const restore = {
+    'the first history': ofFirst,
+    'the second history': ofSecond,
+    'the discarded history': ofDiscarded,
+  };
+  await restore[state]().write(1).backUp();
+  await node.archive();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', periods]);
+});
+
+it('sees no fork in a node that is behind, and decides nothing without a quorum', async () => {
+  const node = await begun(await directory());
+  const behind = node.copyDisk();
+  await node.write(3).archive();
+  const caughtUp = node.copyDisk();
+  behind().catchUp = () => Promise.reject(new Error('no leader'));
+  await expect(node.backUp()).rejects.toThrow('needs a quorum');
+  node.catchUp = async () => void caughtUp();
+  expect(await node.verify()).toBe('same');
+});
+
+it('continues an archive that it cannot compare, but verifies it only from the next backup on', async () => {
+  const node = await begun(await directory());
+  node.write(3).firstKnownSlot = 6;
+  expect([await node.archive(), await node.verify()]).toEqual([true, 'notJoined']);
+  await node.backUp();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8']]);
+});
+
+it('reads the checksum of an unencrypted segment of an earlier release', async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).archive({ hasLink: false, isEncrypted: false });
+  expect(await node.verify()).toBe('notJoined');
+  expect(await restore().write(5).archive()).toBe(false);
+});
+
+it('refuses a segment that follows by its slots, but not by its checksum', async () => {
+  const node = await begun(await directory());
+  const piece = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
+  const sender = { sentBy: 1, keyId: 'none', link: { before: 1, after: 2 } };
+  await putPiece(node.store, { name: pieceName(piece, { isEncrypted: true }), sender }, bytes);
+  expect(await node.verify()).toBe('broken');
+});
+
+it("keeps a history's first backup for as long as an older backup is kept", async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).archive();
+  restore();
+  for (let count = 0; count < 3; count++) await node.write(1).backUp();
+  const backups = (await notesIn(node.store, CLUSTER)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  const names = backups.map(({ name }) => name);
+  const deleted = async (expired: string[]) => [
+    ...(await withoutHistoryStarts(node.store, { backups, expired: new Set(expired) })),
+  ];
+  expect(await deleted(names.slice(1, 3))).toEqual(names.slice(2, 3));
+  expect(await deleted(names.slice(0, 3))).toEqual(names.slice(0, 3));
+});

@@ -1,0 +1,133 @@
+/**
+ * A generation's log *forks* when its nodes return to an earlier state of their disks, and then decide other values for slots
+ * that are archived already. The destination keeps each *history* apart, as PostgreSQL does with timelines. A history's ID
+ * takes the place of the generation's ID in its files, so earlier releases read it as a later generation and never mix the two.
+ * The first history of a generation has the generation's ID.
+ */
+import * as z from 'zod';
+import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
+import type { Piece } from './pieces.ts';
+import { type LogPoint, pointSchema } from './shipping.ts';
+
+/** Every backup of a later history has this in its note at the destination. */
+export const forkSchema = z.object({
+  generationId: generationIdSchema,
+  /** The last archived point that is known to be part of this history too. null: none was found. */
+  shared: pointSchema.nullable(),
+  /** The end of the history that this one has replaced. */
+  discarded: pointSchema,
+});
+export type Fork = z.infer<typeof forkSchema>;
+
+export interface HistoryBackup {
+  readonly createdAtUnixMs: number;
+  readonly slot?: number | undefined;
+  readonly generationId?: string | undefined;
+  readonly fork?: Fork | undefined;
+}
+
+/** A later history is named after the time of its first backup. */
+export function historyIdOf(generationId: string, firstBackupUnixMs: number): string {
+  const { clusterId, number } = parseGenerationId(generationId);
+  return `${clusterId}/${number}/${firstBackupUnixMs}`;
+}
+
+/** The time of the first backup of a later history. */
+export const historyStartOf = (historyId: string): number => parseGenerationId(historyId).startedAtUnixMs;
+
+export const generationOfBackup = ({ generationId, fork }: HistoryBackup) => fork?.generationId ?? generationId;
+
+export function generationOfHistory(historyId: string, backups: readonly HistoryBackup[]): string {
+  return forksIn(backups).get(historyId)?.generationId ?? historyId;
+}
+
+export interface OwnLog {
+  readonly appliedUpTo: number;
+  /** null: the slot is not applied, or was applied too long ago. */
+  checksumAt(slot: number): number | null;
+}
+
+export type Comparison = 'same' | 'differs' | 'unknown';
+
+/**
+ * Whether archived points lie on a node's log. The checksum covers all earlier slots, so the furthest point proves the others.
+ * A node that is merely behind also gets `differs`.
+ */
+export function compareWithLog(points: readonly LogPoint[], log: OwnLog): Comparison {
+  const compare = ({ slot, checksum }: LogPoint): Comparison => {
+    if (slot > log.appliedUpTo) return 'differs';
+    const own = log.checksumAt(slot);
+    if (own === null || checksum === undefined) return 'unknown';
+    return own === checksum ? 'same' : 'differs';
+  };
+  if (points.some((point) => compare(point) === 'differs')) return 'differs';
+  const furthest = points.toSorted(comparePoints).at(-1);
+  return furthest === undefined ? 'same' : compare(furthest);
+}
+
+/** Slots of different histories say nothing about their order. */
+export function comparePoints(a: LogPoint, b: LogPoint): number {
+  const isSameHistory = a.historyId === undefined || b.historyId === undefined || a.historyId === b.historyId;
+  return (isSameHistory ? a.slot - b.slot : 0) || a.untilUnixMs - b.untilUnixMs;
+}
+
+/** By history ID, oldest first. */
+export function forksIn(backups: readonly HistoryBackup[]): Map<string, Fork> {
+  const forks = backups.flatMap(({ generationId, fork }) =>
+    generationId && fork ? [[generationId, fork] as const] : [],
+  );
+  return new Map(forks.sort(([a], [b]) => historyStartOf(a) - historyStartOf(b)));
+}
+
+/** A generation's current history is that of its newest backup. */
+export function currentHistoryOf(generationId: string, backups: readonly HistoryBackup[]): string {
+  const own = backups.filter((one) => generationOfBackup(one) === generationId);
+  return own.sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs).at(-1)?.generationId ?? generationId;
+}
+
+/** The IDs of the discarded histories, each with the last point that the current history is known to share with it. */
+export function discardedIn(backups: readonly HistoryBackup[]): Map<string, LogPoint | null> {
+  const forks = forksIn(backups);
+  const discarded = new Map<string, LogPoint | null>();
+  for (const [historyId, { generationId }] of forks) discarded.set(generationId, null).set(historyId, null);
+  for (const generationId of new Set([...forks.values()].map((fork) => fork.generationId))) {
+    const current = currentHistoryOf(generationId, backups);
+    discarded.delete(current);
+    let [shared, earliest] = [forks.get(current)?.shared, null as LogPoint | null];
+    while (shared?.historyId !== undefined && discarded.get(shared.historyId) === null) {
+      if (earliest === null || shared.slot < earliest.slot) earliest = shared;
+      discarded.set(shared.historyId, earliest);
+      shared = forks.get(shared.historyId)?.shared;
+    }
+  }
+  return discarded;
+}
+
+/** Whether the cluster has discarded this slot of a history. `discarded` is the result of `discardedIn`. */
+export function isDiscardedAt(
+  { generationId = '', slot = 0 }: Pick<HistoryBackup, 'generationId' | 'slot'>,
+  discarded: ReadonlyMap<string, LogPoint | null>,
+): boolean {
+  return discarded.has(generationId) && slot > (discarded.get(generationId)?.slot ?? -1);
+}
+
+/** Lists the files from before a fork once more, as files of the later history. Each history is then complete by itself. */
+export function withSharedFiles<B extends HistoryBackup, P extends Piece>(files: {
+  readonly backups: readonly B[];
+  readonly pieces: readonly P[];
+}): { backups: readonly B[]; pieces: readonly P[] } {
+  let { backups, pieces } = files;
+  for (const [generationId, fork] of forksIn(backups)) {
+    const { shared } = fork;
+    if (shared === null) continue;
+    const isShared = (historyId: string | undefined, slot = Infinity) =>
+      historyId === shared.historyId && slot <= shared.slot;
+    backups = backups.concat(
+      backups.filter((one) => isShared(one.generationId, one.slot)).map((one) => ({ ...one, generationId, fork })),
+    );
+    pieces = pieces.concat(
+      pieces.filter((one) => isShared(one.generationId, one.lastSlot)).map((one) => ({ ...one, generationId })),
+    );
+  }
+  return { backups, pieces };
+}
