@@ -8,7 +8,7 @@ import { restorableOf } from '../../shared/contract/services/periods.ts';
 import { pieceName } from '../../shared/contract/services/pieces.ts';
 import { PieceWriter } from '../../shared/formats/piece-format.ts';
 import { listedPiecesIn } from '../../shared/formats/piece-listing.ts';
-import { compareArchive, endsToContinue, type HistoryPort, placeBackups } from './archive-history.ts';
+import { compareArchive, endsToContinue, type HistoryPort, placeBackups, withWritten } from './archive-history.ts';
 import { endsIn } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
@@ -201,6 +201,14 @@ it('continues an archive that it cannot compare, but verifies it only from the n
   expect([await node.archive(), await node.verify()]).toEqual([true, 'notJoined']);
   await node.backUp();
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8']]);
+});
+
+it('joins the next segment to one that these nodes wrote, also if they have forgotten its checksum', async () => {
+  const node = await begun(await directory());
+  const [{ log: written }, ownLog] = [await endsToContinue(node, 0), node.log];
+  node.write(3).firstKnownSlot = 6;
+  node.log = () => withWritten(ownLog(), written ?? undefined);
+  expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
 });
 
 it('reads the checksum of an unencrypted segment of an earlier release', async () => {

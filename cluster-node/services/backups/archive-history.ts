@@ -30,6 +30,12 @@ export function pointOfBackup({ slot = 0, revision, createdAtUnixMs, checksum, g
   return { slot, revision, untilUnixMs: createdAtUnixMs, checksum, historyId: generationId };
 }
 
+/** A busy node forgets its checksums within seconds. The last point that these nodes have written is on their log too. */
+export function withWritten(log: OwnLog, written: LogPoint | undefined): OwnLog {
+  const ofWritten = (slot: number) => (slot === written?.slot ? written.checksum : undefined);
+  return { appliedUpTo: log.appliedUpTo, checksumAt: (slot) => log.checksumAt(slot) ?? ofWritten(slot) ?? null };
+}
+
 /** Rejects if the points seem to differ, and no quorum confirms this node's log. */
 export async function compareArchive(
   port: Pick<HistoryPort, 'log' | 'catchUp'>,

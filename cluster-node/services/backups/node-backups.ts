@@ -29,7 +29,7 @@ import type { ShipperState } from '../../shared/contract/services/shipping.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
 import type { TlsTexts } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
-import { type HistoryPort, placeBackups, pointOfBackup, type Search } from './archive-history.ts';
+import { type HistoryPort, placeBackups, pointOfBackup, type Search, withWritten } from './archive-history.ts';
 import { answer, holdingOf } from './exchange.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
@@ -90,7 +90,11 @@ export class NodeBackups {
     const { loaded, logger, standing } = parts;
     this.#parts = parts;
     this.#own = new OwnBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
-    this.#history = { ...parts.history, find: (search) => this.#find(search) };
+    this.#history = {
+      ...parts.history,
+      log: () => withWritten(parts.history.log(), this.#verification.verifier?.written),
+      find: (search) => this.#find(search),
+    };
     const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
     const port: KeeperPort = {
       self: loaded.self,

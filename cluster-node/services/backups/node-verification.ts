@@ -60,7 +60,8 @@ export class NodeVerification {
         const { job, limits } = this.#parts.prepare();
         const { printed, isOnOwnDisk } = await sendToStore({ kind: 'checkChain', ...job, ...order, keyId }, limits);
         const found = chainCheckSchema.parse(JSON.parse(printed));
-        const comparison = await compareArchive(this.#parts.history, 'points' in found ? found.points : []);
+        const points = 'points' in found ? found.points : [];
+        const comparison = await compareArchive(this.#parts.history, points).catch(() => null);
         return { ...found, isOnOwnDisk, comparison };
       } catch (error) {
         return { kind: 'unreadable', reason: (error as Error).message };

@@ -9,9 +9,9 @@ import type {
   VerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
-/** `comparison`: of an intact chain with the node's own log. */
+/** `comparison`: of an intact chain with the node's own log. null: the node may only be behind, and has no quorum to ask. */
 export type CheckResult =
-  | (ChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: Comparison })
+  | (ChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: Comparison | null })
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 interface Situation {

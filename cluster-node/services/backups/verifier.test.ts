@@ -21,7 +21,7 @@ class Site {
   /** The member whose host exports the share. */
   exporter = 0;
   flaw: CheckResult | null = null;
-  comparison: Comparison = 'same';
+  comparison: Comparison | null = 'same';
   isJoined = true;
   /** These members tell their state as 0.5.0 does. */
   earlier: number[] = [];
@@ -192,13 +192,19 @@ it('replaces an archive without checksums, but only once every node records them
   expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([null, START]);
 });
 
-it('verifies a chain that is too old for a comparison only if these nodes wrote its end', async () => {
-  const [own, foreign] = [new Site(shared()), new Site(shared())];
-  own.comparison = foreign.comparison = 'unknown';
-  const end = { slot: 9, revision: 9, untilUnixMs: START };
-  foreign.chains.set('share', { backup: BACKUP, end, lastWriter: 2 });
-  foreign.verifiers.get(2)?.onWritten({ ...end, slot: 1 });
-  expect([(await own.write(2)).verifiedSlot, (await foreign.pass(10)).verifiedSlot]).toEqual([1, null]);
+it('verifies a chain that is too old for a comparison only if its start was verified before', async () => {
+  const [known, foreign] = [await new Site(shared()).write(2), new Site(shared())];
+  known.comparison = foreign.comparison = 'unknown';
+  expect([(await known.write(2)).verifiedSlot, (await foreign.write(2)).verifiedSlot]).toEqual([2, null]);
+});
+
+it('neither verifies nor blames the destination while the nodes cannot compare it with their log', async () => {
+  const site = new Site(shared());
+  site.comparison = null;
+  await (await site.write(2)).pass(200);
+  expect([site.verifiedSlot, site.trouble]).toEqual([null, undefined]);
+  site.comparison = 'same';
+  expect((await site.pass(10)).verifiedSlot).toBe(1);
 });
 
 it('has every node check on request', async () => {

@@ -64,6 +64,8 @@ export class RecoveryVerifier {
   #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
   /** The last intact chain that this node has read. Its retries do not download that again. */
   #lastChain: Chain | null = null;
+  /** Its last check has decided nothing, and is repeated at this time. */
+  #undecidedUntilMs: number | null = null;
   #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
 
   constructor(port: VerifierPort, { location, keyId }: { location: string; keyId: string }) {
@@ -96,8 +98,8 @@ export class RecoveryVerifier {
     this.#peers.tell(this.#state());
     const { written, reading, requestedVersion } = this.#facts;
     if (written === null || this.#isBusy || this.#hasSilentPeer()) return;
-    const isOwnDue =
-      this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= (this.#failure?.retryAtMs ?? Infinity);
+    const retryAtMs = this.#undecidedUntilMs ?? this.#failure?.retryAtMs ?? Infinity;
+    const isOwnDue = this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= retryAtMs;
     const next = this.#nextInLine(written);
     // The others wait for a first reading, so that only one node downloads the backup.
     const mayGoAhead = next === undefined || reading !== null;
@@ -124,6 +126,11 @@ export class RecoveryVerifier {
   /** No backup up to this time begins an intact chain. 0: none is wanted. */
   get backupWantedAfterUnixMs(): number {
     return this.#facts.backupWantedAfterUnixMs;
+  }
+
+  /** The furthest point that a node has sent. */
+  get written(): LogPoint | undefined {
+    return this.#facts.written?.point;
   }
 
   report(): VerificationReport {
@@ -173,7 +180,8 @@ export class RecoveryVerifier {
     // After the other members were removed, their last reading would otherwise outrank this node's for ever.
     if (port.isOnlyMember() && this.#facts.reading?.isSecondHost) this.#learn({ doubtedVersion: this.#nextVersion() });
     const [version, atUnixMs] = [this.#nextVersion(), port.nowUnixMs()];
-    const known = this.#failure === null ? this.#facts.reading?.chain : this.#lastChain;
+    const known =
+      this.#failure === null && this.#undecidedUntilMs === null ? this.#facts.reading?.chain : this.#lastChain;
     const verifiedBackup = this.#facts.reading?.chain.backup;
     const result = await port.check({ known: known ?? null, checksMount });
     if (result.kind !== 'unreadable') {
@@ -182,6 +190,9 @@ export class RecoveryVerifier {
       else if (checksMount && this.#facts.ownDisk.of === memberSlot) this.#learn({ ownDisk: { version } });
     }
     this.#checkedVersion = version;
+    const isUndecided = result.kind === 'intact' && result.comparison === null;
+    this.#undecidedUntilMs = isUndecided ? port.nowMs() + RETRY.firstMs : null;
+    if (isUndecided) return;
     const isTrusted = result.kind === 'intact' && this.#trusts(result, verifiedBackup);
     const problem = problemOf(result, { name, written, isTrusted, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
@@ -194,14 +205,11 @@ export class RecoveryVerifier {
       this.#askForBackup(newestBackupUnixMs(result, problem) ?? written.point.untilUnixMs);
   }
 
-  /** A busy node soon forgets its checksums. A joined chain still counts if it was verified before, or these nodes wrote its end. */
+  /** A joined chain that was verified before still counts if the node has forgotten the checksum at its end. */
   #trusts({ chain, isJoined }: Extract<CheckResult, { kind: 'intact' }>, verifiedBackup: string | undefined): boolean {
     // No new backup would help while a node of an earlier release may send the next file.
     if (this.#verifiers().some(({ recordsChecksums }) => !recordsChecksums)) return true;
-    const { slot, checksum } = this.#facts.written?.point ?? {};
-    return (
-      isJoined && (chain.backup === verifiedBackup || (chain.end.slot === slot && chain.end.checksum === checksum))
-    );
+    return isJoined && chain.backup === verifiedBackup;
   }
 
   #onProblem(problem: VerificationProblem): void {
