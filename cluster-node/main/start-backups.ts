@@ -1,16 +1,16 @@
 /** Gives the scheduled backups what they need of a running node. */
 import { settled } from '../server/api/settled.ts';
-import { NodeBackups } from '../services/backups/node-backups.ts';
-import type { LogSource } from '../services/backups/node-shipping.ts';
-import { generationIdOf } from '../shared/contract/cluster/generation.ts';
-import type { NodeParts } from './node-parts.ts';
-import type { LinkFilter } from '../server/peer/link-filter.ts';
 import type { ClientPort } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
 import { snapshotSource } from '../server/clients/snapshot-source.ts';
 import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
+import type { LinkFilter } from '../server/peer/link-filter.ts';
+import { NodeBackups } from '../services/backups/node-backups.ts';
+import type { LogSource } from '../services/backups/node-shipping.ts';
+import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpace } from '../storage/errors.ts';
+import type { NodeParts } from './node-parts.ts';
 
 const READ_BARRIER_MS = 7000;
 

@@ -1,9 +1,11 @@
 /** Backups that the nodes take by themselves: their settings as people type them, and where they are. */
 import * as z from 'zod';
+import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { formatDuration, listed, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 import {
+  type BackupSettings,
   backupNoteSchema,
   backupReportSchema,
-  type BackupSettings,
   backupSettingsSchema,
   backupStoreSchema,
   DEFAULT_KEEP,
@@ -15,9 +17,7 @@ import {
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/shared/contract/services/backups.ts';
-import type { ClusterSettings } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { type Gap, type Period, restorableSchema } from '../../cluster-node/shared/contract/services/periods.ts';
-import { formatDuration, listed, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
 const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });

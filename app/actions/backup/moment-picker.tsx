@@ -1,7 +1,7 @@
 /** Selects a moment for a restore: its store, the periods that the store has, and a time or a revision. */
 import { History } from 'lucide-react';
-import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
 import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
 import type { ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';

@@ -1,9 +1,10 @@
 /** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
-import { stops } from '../../shared/contract/common/alarms.ts';
-import { backupAlertIn } from '../../shared/contract/services/backups.ts';
-import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
+
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
+import { stops } from '../../shared/contract/common/alarms.ts';
+import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { listed } from '../../shared/contract/common/wording.ts';
+import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { nameIn } from '../../shared/judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
 import { causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';

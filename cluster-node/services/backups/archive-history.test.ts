@@ -12,11 +12,11 @@ import { compareArchive, endsToContinue, type HistoryPort, placeBackups, withWri
 import { endsIn } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
-import { putPiece, withoutHistoryStarts } from './piece-jobs.ts';
+import { exceptAtForks, putPiece } from './piece-jobs.ts';
 import { listPieces } from './read-many.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
-import { notesIn, putBackup, sizeOf, type Store } from './store.ts';
+import { notesIn, putBackup, type Store, sizeOf } from './store.ts';
 
 const CLUSTER = 'c-test0001';
 const bytes = [Buffer.from('bytes')];
@@ -227,17 +227,17 @@ it('refuses a segment that follows by its slots, but not by its checksum', async
   expect(await node.verify()).toBe('broken');
 });
 
-it("keeps a history's first backup for as long as an older backup is kept", async () => {
+it('keeps the backups on both sides of a fork for as long as an older backup is kept', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
-  await node.write(3).archive();
+  for (let count = 0; count < 2; count++) await node.write(1).backUp();
   restore();
   for (let count = 0; count < 3; count++) await node.write(1).backUp();
   const backups = (await notesIn(node.store, CLUSTER)).sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
   const names = backups.map(({ name }) => name);
   const deleted = async (expired: string[]) => [
-    ...(await withoutHistoryStarts(node.store, { backups, expired: new Set(expired) })),
+    ...(await exceptAtForks(node.store, { backups, expired: new Set(expired) })),
   ];
-  expect(await deleted(names.slice(1, 3))).toEqual(names.slice(2, 3));
-  expect(await deleted(names.slice(0, 3))).toEqual(names.slice(0, 3));
+  expect(await deleted(names.slice(1, 5))).toEqual([names[1], names[4]]);
+  expect(await deleted(names.slice(0, 5))).toEqual(names.slice(0, 5));
 });

@@ -1,7 +1,8 @@
 /** Reads where the archive ends, and the running checksums by which a node can compare it with its own log. */
+
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { Archived, JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupNote } from '../../shared/contract/services/backups.ts';
-import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { comparePoints, generationOfBackup } from '../../shared/contract/services/histories.ts';
 import { piecesAfter } from '../../shared/contract/services/periods.ts';
 import {

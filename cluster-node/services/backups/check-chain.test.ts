@@ -11,7 +11,7 @@ import { pruneReceipts, putPiece } from './piece-jobs.ts';
 import { keyIdOf } from './receipts.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
-import { putBackup, sizeOf, type Store } from './store.ts';
+import { putBackup, type Store, sizeOf } from './store.ts';
 
 const [CLUSTER, HOUR_MS] = ['c-test0001', 3_600_000];
 const keyId = keyIdOf(['age1a', 'age1b']);

@@ -1,7 +1,8 @@
 /** Finds how far the destination alone can restore, as this host sees it and with the current keys. */
+
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupNote, flawOf } from '../../shared/contract/services/backups.ts';
-import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { generationOfBackup } from '../../shared/contract/services/histories.ts';
 import { piecesAfter } from '../../shared/contract/services/periods.ts';
 import {
@@ -16,7 +17,7 @@ import { MAX_COMPARED_POINTS, pointOfPiece } from './archive-points.ts';
 import { noteOf, SKEW_MS, Tally } from './piece-jobs.ts';
 import { listReceipts, type Receipt } from './receipts.ts';
 import { newestFirst } from './retention.ts';
-import { notedIn, sizeOf, type Store } from './store.ts';
+import { notedIn, type Store, sizeOf } from './store.ts';
 
 type Order = Pick<JobOf<'checkChain'>, 'generationId' | 'keyId' | 'known'>;
 

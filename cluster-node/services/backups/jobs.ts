@@ -7,27 +7,27 @@ import { closeSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
 import {
   type Archived,
-  backupJobSchema,
   type BackupJob,
-  jobExitCodeOf,
+  backupJobSchema,
   type JobOf,
+  jobExitCodeOf,
   type ReachedStore,
   type UnreadNote,
 } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupNote } from '../../shared/contract/services/backups.ts';
-import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { type Piece, pieceFolderOf, pieceName } from '../../shared/contract/services/pieces.ts';
 import type { ChainCheck } from '../../shared/contract/services/verification.ts';
-import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
 import { endsIn } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
 import { firstLine, upToEnd } from './job-input.ts';
-import { prunePieces, pruneReceipts, putPiece, withoutHistoryStarts } from './piece-jobs.ts';
+import { exceptAtForks, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
 import { listPieces, readMany } from './read-many.ts';
 import { keyIdOf } from './receipts.ts';
 import { expiredOf } from './retention.ts';
@@ -239,7 +239,7 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
     }
   }
   const backups = [...there, ...sent];
-  const expired = await withoutHistoryStarts(store, { backups, expired: expiredOf(backups, keep, Date.now()) });
+  const expired = await exceptAtForks(store, { backups, expired: expiredOf(backups, keep, Date.now()) });
   const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
   const unfinished = names.filter((name) => {
     const backup = unfinishedOf(name);

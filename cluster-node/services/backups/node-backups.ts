@@ -4,8 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
+import type { TlsTexts } from '../../server/net/current-tls.ts';
+import { peerNodeIds } from '../../server/peer/identity.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import type { AdminParams, AdminResult } from '../../shared/contract/calls/admin.ts';
+import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
+import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import {
   archivedSchema,
   lackOf,
@@ -23,12 +27,9 @@ import {
   locationOf,
 } from '../../shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
-import { generationIdOf } from '../../shared/contract/cluster/generation.ts';
-import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
+import { beginsHistory } from '../../shared/contract/services/histories.ts';
 import type { ShipperState } from '../../shared/contract/services/shipping.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
-import type { TlsTexts } from '../../server/net/current-tls.ts';
-import { peerNodeIds } from '../../server/peer/identity.ts';
 import { type HistoryPort, placeBackups, pointOfBackup, type Search, withWritten } from './archive-history.ts';
 import { answer, holdingOf } from './exchange.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
@@ -41,6 +42,7 @@ import { MOST_JOB_MS, runJob } from './run-job.ts';
 import { sendToStore } from './sender.ts';
 import type { LogShipper } from './shipper.ts';
 import { removeBackup, writeNote } from './store.ts';
+import { sayFork } from './verification-problems.ts';
 
 export interface NodeBackupsParts {
   readonly loaded: {
@@ -197,12 +199,14 @@ export class NodeBackups {
 
   async #takeAndVerify(): Promise<AdminResult<'testBackup'>> {
     const note = await this.#keeper.takeNow();
-    const { problems, verifiedBy } = await this.#verification.test();
+    const { problems, verifiedBy, notice } = await this.#verification.test();
     const failed = problems.find(({ kind }) => kind !== 'ownDisk');
     if (failed) return { state: 'failed', reason: failed.text, nextStep: failed.nextStep };
     const isOnOwnDisk = this.report().ownDiskOf !== undefined;
     const [local] = isOnOwnDisk ? [] : problems;
-    const warning = local ? `${local.text} ${local.nextStep}` : this.#pruning?.warning;
+    const warning =
+      [notice, local ? `${local.text} ${local.nextStep}` : this.#pruning?.warning].filter(Boolean).join(' ') ||
+      undefined;
     return { state: 'taken', note, isOnOwnDisk, warning, ...(problems.length === 0 && { verifiedBy }) };
   }
 
@@ -340,6 +344,7 @@ export class NodeBackups {
     );
     this.#notePruning(sent.printed);
     const [newest] = [...placed, ...notes];
+    if (newest?.fork && beginsHistory(newest)) this.#parts.logger.warn(sayFork(newest.fork));
     if (newest !== undefined && revision === this.#duties?.duties.revision)
       this.#verification.verifier?.onWritten(pointOfBackup(newest));
     return sent;

@@ -1,7 +1,7 @@
 /** Connects the shipper to a running node: its log, its disk, the other members and the sender. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { JobOf, ReachedStore } from '../../shared/contract/services/backup-jobs.ts';
 import type { Entry } from '../../shared/contract/cluster/peer.ts';
+import type { JobOf, ReachedStore } from '../../shared/contract/services/backup-jobs.ts';
 import { compareWithLog } from '../../shared/contract/services/histories.ts';
 import type { LogPoint, ShipperState } from '../../shared/contract/services/shipping.ts';
 import { type PieceHead, PieceWriter } from '../../shared/formats/piece-format.ts';

@@ -42,13 +42,15 @@ export class NodeVerification {
   }
 
   /** Has every node check the destination now. */
-  async test(): Promise<{ problems: VerificationProblem[]; verifiedBy?: string }> {
+  async test(): Promise<{ problems: VerificationProblem[]; verifiedBy?: string; notice?: string | undefined }> {
     const { verifier } = this;
     if (verifier === null) return { problems: [] };
+    const dismissed = verifier.noticeToDismiss();
     const answer = verifier.request();
     while (this.verifier === verifier) {
       const [problems, { reading }] = [answer(), verifier.report()];
-      if (problems !== null) return { problems, ...(reading?.isSecondHost && { verifiedBy: reading.by }) };
+      if (problems !== null)
+        return { problems, notice: dismissed(), ...(reading?.isSecondHost && { verifiedBy: reading.by }) };
       await sleep(POLL_MS, null, { ref: false });
     }
     throw new Error('The backup settings were changed during the test.');

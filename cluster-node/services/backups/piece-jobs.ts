@@ -1,8 +1,8 @@
 /** What jobs do with the pieces of log in a store. */
 import { crc32 } from 'node:zlib';
-import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
-import { historyStartOf } from '../../shared/contract/services/histories.ts';
+import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
+import { beginsHistory } from '../../shared/contract/services/histories.ts';
 import {
   type NamedPiece,
   pieceFolderOf,
@@ -78,24 +78,29 @@ export function pieceIn(name: string): NamedPiece | null {
   return readPieceName(finishedNameOf(name));
 }
 
-/** Without its first backup, the segments of a history cannot be replayed. So that backup stays as long as they do. */
-export async function withoutHistoryStarts(
+/**
+ * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need the one, and
+ * without a log, the other is all that is left of the discarded history.
+ */
+export async function exceptAtForks(
   store: Store,
   { expired, backups }: { expired: ReadonlySet<string>; backups: readonly NamedBackup[] },
 ): Promise<Set<string>> {
-  const oldestUnixMs = Math.min(...backups.filter(({ name }) => !expired.has(name)).map((one) => one.createdAtUnixMs));
-  const rest = new Set(expired);
+  const sorted = newestFirst(backups, Infinity);
   const untilMs = performance.now() + READ_NOTES_MS;
-  for (const { name, createdAtUnixMs } of newestFirst(backups, Infinity)) {
-    if (!expired.has(name) || createdAtUnixMs < oldestUnixMs) continue;
-    const isKept = performance.now() > untilMs || beginsHistory(await noteOf(store, name).catch(() => null));
-    if (isKept) rest.delete(name);
+  const mayBeginHistory = async (backup: NamedBackup | undefined) => {
+    if (backup === undefined) return false;
+    if (performance.now() > untilMs) return true;
+    const note = await noteOf(store, backup.name).catch(() => null);
+    return note !== null && beginsHistory(note);
+  };
+  const rest = new Set(expired);
+  const oldestKept = sorted.findLastIndex(({ name }) => !expired.has(name));
+  for (const [at, backup] of sorted.entries()) {
+    if (at > oldestKept || !expired.has(backup.name)) continue;
+    if ((await mayBeginHistory(backup)) || (await mayBeginHistory(sorted[at - 1]))) rest.delete(backup.name);
   }
   return rest;
-}
-
-function beginsHistory(note: BackupNote | null): boolean {
-  return note?.fork !== undefined && historyStartOf(note.generationId ?? '') === note.createdAtUnixMs;
 }
 
 /** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */

@@ -3,9 +3,10 @@
  * how far the store has come, and the first in line sends the next piece from its own log. If nobody knows, it lists the
  * store. Two nodes that do not hear each other may both send, which does no harm.
  */
+
+import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { BackupTrouble, LogReport } from '../../shared/contract/services/backups.ts';
 import type { LogPoint, Progress, ShipperState, StoreEnds } from '../../shared/contract/services/shipping.ts';
-import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { type PeerLinks, PeerStates } from './peer-states.ts';
 import {
   backupWantedAfter,

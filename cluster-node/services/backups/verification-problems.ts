@@ -1,6 +1,6 @@
 /** Says what one node's check of the backup destination means for the operator. Pure. */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { type Comparison, comparePoints, historyStartOf } from '../../shared/contract/services/histories.ts';
+import { type Comparison, comparePoints, type Fork, historyStartOf } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
 import type {
   Chain,
@@ -43,12 +43,19 @@ export function forkNoticeOf(
   const startUnixMs = historyStartOf(end.historyId ?? '');
   const ageMs = nowUnixMs - startUnixMs;
   if (fork === undefined || ageMs >= FORK_WARNING_MS || testedAtUnixMs > startUnixMs) return undefined;
-  const { revision, untilUnixMs } = fork.discarded;
   return {
-    text: `The cluster returned to an earlier state, ${FORK_CAUSE}, and discarded an archived history that had reached revision ${revision}. The nodes took a new backup and kept the old files.`,
-    nextStep: `If you need the discarded writes, restore the point in time ${new Date(untilUnixMs).toISOString()} as a new cluster. To dismiss this notice, test the backups; otherwise it ends after ${formatDuration(FORK_WARNING_MS)}.`,
+    text: sayFork(fork),
+    nextStep: `To dismiss this notice, test the backups. Otherwise, it ends after ${formatDuration(FORK_WARNING_MS)}.`,
     isAlert: ageMs < FORK_ALERT_MS,
   };
+}
+
+export function sayFork({ discarded: { revision, untilUnixMs } }: Fork): string {
+  return [
+    `The cluster returned to an earlier state, ${FORK_CAUSE}, and discarded an archived history that had reached revision ${revision}.`,
+    'The nodes took a new backup and kept the old files.',
+    `If you need the discarded writes, restore the point in time ${new Date(untilUnixMs).toISOString()} as a new cluster.`,
+  ].join(' ');
 }
 
 export function problemOf(result: CheckResult, situation: Situation): VerificationProblem | null {

@@ -177,8 +177,10 @@ it('verifies no discarded history, and tells of the fork for a while after a bac
 it('ends the notice of a fork when the operator tests the backups', async () => {
   const { site, beginHistory, report } = await forked();
   await beginHistory();
+  const dismissed = site.verifiers.get(1)?.noticeToDismiss();
   site.verifiers.get(1)?.request();
   await site.pass(5);
+  expect(dismissed?.()).toContain('had reached revision 100');
   expect([site.verifiedSlot, site.trouble, report()?.forkNotice]).toEqual([5, undefined, undefined]);
 });
 

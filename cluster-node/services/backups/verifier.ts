@@ -128,6 +128,15 @@ export class RecoveryVerifier {
     return this.#facts.backupWantedAfterUnixMs;
   }
 
+  /** Call this before `request`, which dismisses the notice of a fork. The function then tells what was dismissed. */
+  noticeToDismiss(): () => string | undefined {
+    const testedAtUnixMs = this.#facts.requestedVersion;
+    return () => {
+      const chain = this.#facts.reading?.chain;
+      return chain && forkNoticeOf(chain, { nowUnixMs: this.#port.nowUnixMs(), testedAtUnixMs })?.text;
+    };
+  }
+
   /** The furthest point that a node has sent. */
   get written(): LogPoint | undefined {
     return this.#facts.written?.point;

@@ -1,4 +1,6 @@
 /** Backups: those taken by hand, and those that the nodes take by themselves. */
+
+import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupStore,
   backupStoreSchema,
@@ -6,7 +8,6 @@ import {
   SSE_ALGORITHMS,
 } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstSecondOf, type Moment } from '../../../cluster-node/shared/contract/services/periods.ts';
-import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
   type BackupChange,

@@ -3,6 +3,7 @@
  * secrets are in no argument. It ends with 0 and the result on standard output, or with the reason on standard error.
  */
 import * as z from 'zod';
+import { generationIdSchema } from '../cluster/generation.ts';
 import {
   type BackupStore,
   backupNoteSchema,
@@ -12,7 +13,6 @@ import {
   s3StoreSchema,
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
-import { generationIdSchema } from '../cluster/generation.ts';
 import { forkSchema } from './histories.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
 import { pieceNameSchema, pieceSchema } from './pieces.ts';

@@ -35,6 +35,10 @@ export function historyIdOf(generationId: string, firstBackupUnixMs: number): st
 /** The time of the first backup of a later history. */
 export const historyStartOf = (historyId: string): number => parseGenerationId(historyId).startedAtUnixMs;
 
+export function beginsHistory({ fork, generationId = '', createdAtUnixMs }: HistoryBackup): boolean {
+  return fork !== undefined && historyStartOf(generationId) === createdAtUnixMs;
+}
+
 export const generationOfBackup = ({ generationId, fork }: HistoryBackup) => fork?.generationId ?? generationId;
 
 export function generationOfHistory(historyId: string, backups: readonly HistoryBackup[]): string {
@@ -71,7 +75,7 @@ export function comparePoints(a: LogPoint, b: LogPoint): number {
   return (isSameHistory ? a.slot - b.slot : 0) || a.untilUnixMs - b.untilUnixMs;
 }
 
-/** By history ID, oldest first. */
+/** The keys are history IDs, oldest first. */
 export function forksIn(backups: readonly HistoryBackup[]): Map<string, Fork> {
   const forks = backups.flatMap(({ generationId, fork }) =>
     generationId && fork ? [[generationId, fork] as const] : [],

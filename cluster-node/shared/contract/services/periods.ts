@@ -1,7 +1,7 @@
 /** What a store can restore: a backup, and every moment after it that an unbroken row of pieces reaches. */
 import * as z from 'zod';
-import type { BackupNote } from './backups.ts';
 import { parseGenerationId } from '../cluster/generation.ts';
+import type { BackupNote } from './backups.ts';
 import { discardedIn, type Fork, forksIn, generationOfHistory, withSharedFiles } from './histories.ts';
 import type { Piece } from './pieces.ts';
 import type { LogPoint } from './shipping.ts';

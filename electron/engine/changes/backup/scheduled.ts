@@ -1,4 +1,6 @@
 /** Finds the backups that nodes have taken, wherever they are. It asks no node, so it works when none runs. */
+
+import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import {
   lackOf,
   reachedStoreOf,
@@ -11,7 +13,6 @@ import {
   s3StoreSchema,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { dataDirOn, hostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { discardedIn, isDiscardedAt } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';

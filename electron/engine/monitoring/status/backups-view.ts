@@ -1,4 +1,7 @@
 /** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
+
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupReport,
   backupTroubleIn,
@@ -6,9 +9,7 @@ import {
   locationOf,
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { bestReading } from '../../../../cluster-node/shared/contract/services/verification.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,

@@ -1,6 +1,7 @@
 /** Gives the judge what this console knows of a cluster. */
-import { backupAlertIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
+
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { backupAlertIn } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { judge, type Verdict } from '../../../../cluster-node/shared/judgement/judge.ts';
 import type { ClusterStatus } from './cluster-status.ts';

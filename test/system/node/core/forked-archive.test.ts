@@ -21,7 +21,7 @@ test('a node whose log has forked keeps the old archive, and begins a new histor
   const duties = { revision: 1, backups: { store: { kind: 'folder' as const, path } } };
   mkdirSync(path);
   writeFileSync(join(node.dir, 'duties.json'), dutiesText({ duties, secrets: {} }));
-  const files = () => readdirSync(path, { recursive: true });
+  const files = () => readdirSync(path, { recursive: true, encoding: 'utf8' });
   const report = async () => (await node.sample()).backups;
   /** A node that stops archives the rest of its log. */
   const writeAndStop = async (keys: string[]) => {
@@ -46,6 +46,7 @@ test('a node whose log has forked keeps the old archive, and begins a new histor
   await writeAndStop(['d']);
 
   expect(notice).toMatchObject({ isAlert: true, text: expect.stringContaining('had reached revision 5') });
+  expect(node.log).toContain('had reached revision 5');
   expect(files()).toEqual(expect.arrayContaining(before));
   const store = new FolderStore(path);
   const pieces = listedPiecesIn(await listPieces(store, { clusterId: CLUSTER }));

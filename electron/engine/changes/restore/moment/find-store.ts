@@ -1,11 +1,12 @@
 /** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
+
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupNote,
   locationOf,
   readBackupName,
 } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { withSharedFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { bestCopiesOf, type ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { ReplayRequest } from '../../../../contract/restore.ts';
 import { FailureError } from '../../../state/failures/failure.ts';

@@ -1,25 +1,25 @@
 /** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
 import { join } from 'node:path';
 import type { BackupNote } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import {
+  discardedIn,
+  generationOfHistory,
+  isDiscardedAt,
+} from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import type {
   ReplayJob,
   ReplayOutcome,
   RestoreTarget,
   UnusableFile,
 } from '../../../../../cluster-node/shared/contract/services/replay.ts';
-import {
-  discardedIn,
-  generationOfHistory,
-  isDiscardedAt,
-} from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import type { ListedPiece } from '../../../../../cluster-node/shared/formats/piece-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { needsIdentity } from '../../backup/age.ts';
 import { fetchPieces, fetchSnapshot, type Trouble, type Work } from './fetch.ts';
 import { notRead, type Placed, type Stored } from './find-store.ts';
-import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './refusals.ts';
 import { type Route, routeTo } from './pure/route.ts';
+import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './refusals.ts';
 import { type ReplayWatch, runReplay } from './replay-process.ts';
 
 /** After so many files, it is the store that fails. */

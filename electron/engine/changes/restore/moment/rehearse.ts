@@ -1,8 +1,8 @@
 /** Restores the latest recovery point on this computer, judges the result, and deletes it. It reads only the destination. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { backupTroubleIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { backupTroubleIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import type { Rehearsal } from '../../../../contract/rehearsal.ts';
 import type { RehearsalRequest } from '../../../../contract/restore.ts';
 import { failureOf } from '../../../state/failures/failure.ts';

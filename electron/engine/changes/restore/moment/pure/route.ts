@@ -1,6 +1,7 @@
 /** Chooses the backup and the pieces of one cluster that lead to a target. */
-import type { BackupNote } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
+
 import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import type { BackupNote } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
   currentHistoryOf,
   discardedIn,
