@@ -36,7 +36,7 @@ async function serve() {
     gone.abort();
     return until('the departure', () => call?.departure);
   };
-  return { node, post, giveUp, decide: decided.resolve };
+  return { node, port, post, giveUp, decide: decided.resolve };
 }
 
 test.for<[string, object]>([
@@ -57,6 +57,21 @@ test.for<[string, object]>([
 ])('%s %j learns that its client has gone', async ([path, body]) => {
   const { giveUp } = await serve();
   expect(await giveUp(path, body)).toMatch(/cancelled|timedOut/);
+});
+
+test("the gateway takes a write's deadline from Grpc-Timeout", async () => {
+  const { node, port } = await serve();
+  const propose = node.propose.bind(node);
+  const timeouts: unknown[] = [];
+  node.propose = (operation: Operation, timeoutMs?: number, by?: Requester) => {
+    timeouts.push(timeoutMs);
+    return propose(operation, timeoutMs, by);
+  };
+  for (const timeout of ['250m', '1H']) {
+    const request = { method: 'POST', body: JSON.stringify({ key }), headers: { 'Grpc-Timeout': timeout } };
+    await fetch(`http://127.0.0.1:${port}/v3/kv/put`, request);
+  }
+  expect(timeouts).toEqual([250, 7000]);
 });
 
 test("a waiter's key that is written after its client has gone is removed", async () => {

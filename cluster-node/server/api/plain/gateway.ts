@@ -9,7 +9,7 @@ import type { BeginCall } from '../call-counting.ts';
 import type { Caller, CallerOf } from '../caller.ts';
 import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
 import { noRoom } from '../grpc-conversation.ts';
-import { GrpcError, statusOf, tooManyRequests } from '../grpc-frame.ts';
+import { GrpcError, parseGrpcTimeout, statusOf, tooManyRequests } from '../grpc-frame.ts';
 import { type Answer, type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
 import { LongAnswer } from '../long-answer.ts';
@@ -97,8 +97,10 @@ interface Answering<Method> {
   readonly parts: GatewayParts;
 }
 
-function answerOnce({ call, method, messages, caller, counted, answer, room, parts }: Answering<UnaryMethod>): void {
-  const timeoutMs = longestMsOf(call.rpc, parts.service.limits);
+function answerOnce(asked: Answering<UnaryMethod>): void {
+  const { call, method, messages, headers, caller, counted, answer, room, parts } = asked;
+  const askedMs = parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity;
+  const timeoutMs = Math.min(askedMs, longestMsOf(call.rpc, parts.service.limits));
   counted.deadlineMs = counted.startedAtMs + timeoutMs;
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: Answer) => {
