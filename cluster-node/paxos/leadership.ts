@@ -167,7 +167,7 @@ export class Leadership {
   /** Proposes the next batch, unless the previous one is still on its way or more is about to come. Returns whether anything was sent. */
   flush(): boolean {
     if (this.isPaused || this.#parts.out.isGathering || this.#isBatchUnderWay()) return false;
-    const entries = this.takeover.unproposedSlots > 0 ? this.#takeRecovered() : this.#takeBatch();
+    const entries = this.takeover.unproposedSlots > 0 ? this.#takeFromTakeover() : this.#takeBatch();
     if (entries.length === 0) return false;
     this.#sendBatch(entries);
     return true;
@@ -300,7 +300,7 @@ export class Leadership {
    * Stays within the same limit as new proposals: after disk damage, phase 1 may recover more than acceptors take at
    * once.
    */
-  #takeRecovered(): readonly Entry[] {
+  #takeFromTakeover(): readonly Entry[] {
     return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#underWaySlots));
   }
 
