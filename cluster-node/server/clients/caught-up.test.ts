@@ -38,6 +38,21 @@ test('a node is caught up as of the start of a read, and only once that is answe
   expect([watch.take(), reads.length]).toEqual([null, 3]);
 });
 
+test('a wall clock that was set back dates the read by the time that has passed since', async () => {
+  const clock = { ms: 5000, unixMs: 900_000 };
+  const read = () => Promise.resolve();
+  const watch = new CaughtUpWatch({
+    read,
+    hasLeader: () => true,
+    nowMs: () => clock.ms,
+    nowUnixMs: () => clock.unixMs,
+  });
+  watch.tick();
+  await new Promise(setImmediate);
+  Object.assign(clock, { ms: 5300, unixMs: 100_000 });
+  expect(watch.take()).toBe(99_700);
+});
+
 test.each([
   { what: 'the host was suspended', unixMs: 91_000, expected: START },
   { what: 'the clock was set back', unixMs: -91_000, expected: START - 91_000 },

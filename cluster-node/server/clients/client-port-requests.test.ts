@@ -120,7 +120,9 @@ test('the leader ends each lease when its time is over, and not before', async (
   const node = await LoneNode.start();
   for (let round = 0; round < 2; round++) {
     await node.write(grant);
+    const { appliedUpTo } = node.machine;
     await pass(node, 10_000);
+    expect(node.machine.appliedUpTo).toBe(appliedUpTo);
     expect(node.port.leaseSecondsLeft(1n)).toBe(0);
     await pass(node, 750);
     expect(node.port.leaseSecondsLeft(1n)).toBeNull();

@@ -89,6 +89,7 @@ test('a write whose slot may have been skipped is never reported as refused', as
   write();
   write();
   pending.lost(1);
+  expect(await ends()).toEqual(['unknown', 'waits']);
   pending.stop();
   expect(await ends()).toEqual(['unknown', 'unknown']);
 });

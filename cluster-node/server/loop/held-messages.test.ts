@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { type HeldMessage, HeldMessages } from './held-messages.ts';
+
+test('no acceptance replaces another, and each leaves once, when its own record is durable', () => {
+  const held = new HeldMessages();
+  const votes = [1, 2, 3].map(
+    (record): HeldMessage => ({
+      to: 2,
+      message: { kind: 'accepted', ballot: 1026, durableUpTo: record, receivedUpTo: record },
+      afterDurable: record,
+    }),
+  );
+  for (const vote of votes) held.hold(vote);
+  expect([0, 2, 2, 3].map((upTo) => held.release(upTo))).toEqual([[], votes.slice(0, 2), [], votes.slice(2)]);
+});
