@@ -220,8 +220,12 @@ export function couldSendLog({
 }
 
 /** Follows a period's revisions. */
-export function describeOrigin({ generation, isDiscarded }: Period): string {
-  return `${generation > 1 ? `, generation ${generation}` : ''}${isDiscarded ? ', discarded history' : ''}`;
+export function describeOrigin(period: Period): string {
+  return `${period.generation > 1 ? `, generation ${period.generation}` : ''}${describeDoubts(period)}`;
+}
+
+export function describeDoubts({ isDiscarded, isUnverified }: Pick<Period, 'isDiscarded' | 'isUnverified'>): string {
+  return `${isDiscarded ? ', discarded history' : ''}${isUnverified ? ', unverified' : ''}`;
 }
 
 export function describeGap({ cause, to }: Gap): string {

@@ -2,7 +2,7 @@
 import { History } from 'lucide-react';
 import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
-import type { ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
+import { describeDoubts, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { Busy } from '../../ui/busy.tsx';
@@ -82,7 +82,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
         Periods that can be restored{hasSeveral && '; select the cluster'}
       </p>
       <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
-        {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded }) => (
+        {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded, isUnverified }) => (
           <Line
             key={`${generationId} ${from.revision} ${from.atUnixMs} ${to.atUnixMs}`}
             icon={History}
@@ -93,7 +93,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
               if (isDiscarded) source.setTyped({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
               else source.setTyped({ kind: 'revision', text: String(to.revision) });
             }}
-            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${isDiscarded ? ', discarded history' : ''}`}
+            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeDoubts({ isDiscarded, isUnverified })}`}
           >
             {formatMoment(firstSecondOf(from))} to{' '}
             {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)

@@ -8,11 +8,18 @@ import { restorableOf } from '../../shared/contract/services/periods.ts';
 import { pieceName } from '../../shared/contract/services/pieces.ts';
 import { PieceWriter } from '../../shared/formats/piece-format.ts';
 import { listedPiecesIn } from '../../shared/formats/piece-listing.ts';
-import { compareArchive, endsToContinue, type HistoryPort, placeBackups, withWritten } from './archive-history.ts';
-import { endsIn } from './archive-points.ts';
+import {
+  compareArchive,
+  endsToContinue,
+  failingOnReadErrors,
+  type HistoryPort,
+  placeBackups,
+  withKnownPoints,
+} from './archive-history.ts';
+import { findArchiveEnds } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
-import { exceptAtForks, putPiece } from './piece-jobs.ts';
+import { exceptAtForks, pruneReceipts, putPiece } from './piece-jobs.ts';
 import { listPieces } from './read-many.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
@@ -55,7 +62,9 @@ class Node implements HistoryPort {
   });
 
   catchUp = async () => {};
-  find: HistoryPort['find'] = (search) => endsIn(this.store, { ...search, generationId: CLUSTER });
+  find: HistoryPort['find'] = failingOnReadErrors((search) =>
+    findArchiveEnds(this.store, { ...search, generationId: CLUSTER }),
+  );
 
   write(slots: number): this {
     for (let count = 0; count < slots; count++) this.disk.checksums.push(++this.#clock);
@@ -68,14 +77,25 @@ class Node implements HistoryPort {
     return () => Object.assign(this, { disk: structuredClone(copy) });
   }
 
-  async backUp(): Promise<void> {
+  async backUp({ isOldRelease = false } = {}): Promise<void> {
     const { slot } = this;
     const named = { clusterId: CLUSTER, clusterName: 'test', createdAtUnixMs: ++this.#clock, isEncrypted: true };
     const place = { slot, revision: slot + 1, checksum: this.disk.checksums[slot], generationId: CLUSTER };
     const file = { ...(await sizeOf(bytes)), snapshotBytes: 1, name: backupName(named), keyId: 'none', sentBy: 1 };
     this.disk.notes.unshift({ ...named, ...place, ...file, nodeName: 'node-1' });
-    const [placed] = await placeBackups(this, this.disk.notes);
+    const [placed] = isOldRelease
+      ? this.disk.notes.map((note) => ({ ...note, checksum: undefined }))
+      : await placeBackups(this, this.disk.notes);
     if (placed) await putBackup(this.store, placed, bytes);
+  }
+
+  /** Sends a segment of the first history without a look at the destination. */
+  async append(firstSlot: number, { hasLink }: { hasLink: boolean }): Promise<void> {
+    const [{ checksums }, lastSlot] = [this.disk, this.slot];
+    const piece = { generationId: CLUSTER, firstSlot, lastSlot, revision: lastSlot + 1, untilUnixMs: ++this.#clock };
+    const link = hasLink ? { before: checksums[firstSlot - 1], after: checksums[lastSlot] ?? 0 } : undefined;
+    const sender = { sentBy: 1, keyId: 'none', link };
+    await putPiece(this.store, { name: pieceName(piece, { isEncrypted: true }), sender }, bytes);
   }
 
   /** Returns whether it has found a point to continue. */
@@ -103,7 +123,8 @@ class Node implements HistoryPort {
     const { periods, gaps } = restorableOf(await notesIn(this.store, CLUSTER), pieces);
     return [
       ...periods.map(
-        ({ from, to, isDiscarded }) => `${from.revision}-${to.revision}${isDiscarded ? ' discarded' : ''}`,
+        ({ from, to, isDiscarded, isUnverified }) =>
+          `${from.revision}-${to.revision}${isDiscarded ? ' discarded' : ''}${isUnverified ? ' unverified' : ''}`,
       ),
       ...gaps.map(({ cause }) => cause),
     ];
@@ -199,15 +220,116 @@ it('continues an archive that it cannot compare, but verifies it only from the n
   const node = await begun(await directory());
   node.write(3).firstKnownSlot = 6;
   expect([await node.archive(), await node.verify()]).toEqual([true, 'notJoined']);
+  expect(await node.periods()).toEqual(['1-5', '5-8 unverified']);
   await node.backUp();
-  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8']]);
+  await node.write(2).archive();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-5', '5-8 unverified', '8-10']]);
+});
+
+it('shows no unbroken period across a fork that it cannot see, also after receipts were pruned', async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).archive();
+  restore().write(10).firstKnownSlot = 12;
+  await node.backUp();
+  await node.write(1).archive();
+  expect(await node.verify()).toBe('notJoined');
+  await node.backUp();
+  await node.write(1).archive();
+  const [oldest, newest] = [node.disk.notes.at(-1), node.disk.notes[0]] as [BackupNote, BackupNote];
+  await pruneReceipts(node.store, { oldest, previous: { ...newest, createdAtUnixMs: 10 ** 9 } });
+  expect(await node.periods()).toEqual(['1-8', '8-16 unverified', '16-17']);
+});
+
+it('reports no fork after an upgrade with encrypted segments', async () => {
+  const node = await begun(await directory());
+  await node.write(3).append(5, { hasLink: false });
+  await node.write(1).archive();
+  await node.backUp();
+  await node.write(1).archive();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8', '8-9 unverified', '9-10']]);
+});
+
+it('takes two segments whose checksums disagree for a fork, also if it has forgotten its own', async () => {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).archive();
+  await restore().write(10).append(8, { hasLink: true });
+  node.firstKnownSlot = 12;
+  expect([await node.periods(), await node.archive()]).toEqual([['1-8', 'logMissing'], false]);
+  await node.backUp();
+  await node.write(1).archive();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-16', '1-8 discarded']]);
+});
+
+/** Revisions 6 to 8 were discarded, and the new history has one backup and ends at revision 7. */
+async function forked(): Promise<Node> {
+  const node = await begun(await directory());
+  const restore = node.copyDisk();
+  await node.write(3).archive();
+  await restore().write(1).backUp();
+  await node.write(1).archive();
+  return node;
+}
+
+it('stays in the new history after a downgrade and a second upgrade', async () => {
+  const node = await forked();
+  await node.backUp({ isOldRelease: true });
+  await node.write(5).append(7, { hasLink: false });
+  expect(await node.periods()).toEqual(['1-12', '5-8 discarded']);
+  await node.backUp();
+  await node.write(1).archive();
+  await node.backUp();
+  await node.write(1).archive();
+  const histories = new Set(
+    (await notesIn(node.store, CLUSTER)).flatMap((note) => (note.fork ? note.generationId : [])),
+  );
+  expect([await node.verify(), histories.size]).toEqual(['same', 1]);
+  expect(await node.periods()).toEqual(['1-12', '5-8 discarded', '12-13 unverified', '13-14']);
+});
+
+/** Lets reads of the newest backup's note fail. */
+function failReads({ store, disk }: Node, { code, times }: { code: string; times: number }): void {
+  const [read, failing] = [store.read.bind(store), `${disk.notes[0]?.name}.json`];
+  store.read = (name) => {
+    if (name === failing && times-- > 0) throw Object.assign(new Error(code), { code });
+    return read(name);
+  };
+}
+
+it('fails an upload after one failed read, instead of going back to the discarded history', async () => {
+  const node = await forked();
+  failReads(node, { code: 'EIO', times: 1 });
+  await expect(node.backUp()).rejects.toThrow('EIO');
+  await node.backUp();
+  expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-7', '5-8 discarded']]);
+});
+
+it.for([
+  ['EACCES', 0],
+  ['EIO', 3],
+] as const)('sends backups again although a note always fails with %s', async ([code, failures]) => {
+  const node = await begun(await directory());
+  failReads(node, { code, times: Infinity });
+  for (let count = 0; count < failures; count++) await expect(node.backUp()).rejects.toThrow(code);
+  await node.backUp();
+  expect(await node.verify()).toBe('same');
+});
+
+it('keeps a backup whose note cannot be read, because it may begin a history', async () => {
+  const node = await forked();
+  failReads(node, { code: 'EIO', times: Infinity });
+  const [first, older] = node.disk.notes as [BackupNote, BackupNote];
+  expect(await exceptAtForks(node.store, { backups: [first, older], expired: new Set([first.name]) })).toEqual(
+    new Set(),
+  );
 });
 
 it('joins the next segment to one that these nodes wrote, also if they have forgotten its checksum', async () => {
   const node = await begun(await directory());
   const [{ log: written }, ownLog] = [await endsToContinue(node, 0), node.log];
   node.write(3).firstKnownSlot = 6;
-  node.log = () => withWritten(ownLog(), written ?? undefined);
+  node.log = () => withKnownPoints(ownLog(), [written]);
   expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
 });
 

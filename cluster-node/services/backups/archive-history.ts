@@ -30,10 +30,26 @@ export function pointOfBackup({ slot = 0, revision, createdAtUnixMs, checksum, g
   return { slot, revision, untilUnixMs: createdAtUnixMs, checksum, historyId: generationId };
 }
 
-/** A busy node forgets its checksums within seconds. The last point that these nodes have written is on their log too. */
-export function withWritten(log: OwnLog, written: LogPoint | undefined): OwnLog {
-  const ofWritten = (slot: number) => (slot === written?.slot ? written.checksum : undefined);
-  return { appliedUpTo: log.appliedUpTo, checksumAt: (slot) => log.checksumAt(slot) ?? ofWritten(slot) ?? null };
+/** A busy node forgets its checksums within seconds. This adds those of points that are known to be on its log. */
+export function withKnownPoints(log: OwnLog, points: readonly (LogPoint | null | undefined)[]): OwnLog {
+  const ofPoints = (slot: number) => points.find((one) => one?.slot === slot && one.checksum !== undefined)?.checksum;
+  return { appliedUpTo: log.appliedUpTo, checksumAt: (slot) => log.checksumAt(slot) ?? ofPoints(slot) ?? null };
+}
+
+/** Searches of one kind that fail in a row, before the file counts as damaged. */
+const MAX_FAILED_SEARCHES = 3;
+
+/** A search that has skipped a file may name the wrong history, so it fails and is retried. But one bad file must not stop backups. */
+export function failingOnReadErrors(find: HistoryPort['find']): HistoryPort['find'] {
+  const failures = new Map<string, number>();
+  return async (search) => {
+    const found = await find(search);
+    const kind = Object.keys(search).sort().join();
+    const count = found.readError === undefined ? 0 : (failures.get(kind) ?? 0) + 1;
+    failures.set(kind, count);
+    if (count > 0 && count <= MAX_FAILED_SEARCHES) throw new Error(found.readError);
+    return found;
+  };
 }
 
 /** Rejects if the points seem to differ, and no quorum confirms this node's log. */
@@ -49,19 +65,24 @@ export async function compareArchive(
   return compareWithLog(points, port.log());
 }
 
+/** An archive that contradicts itself has forked, even if this node has forgotten all its checksums. */
+async function hasForked(port: HistoryPort, { points, abandoned }: Archived): Promise<boolean> {
+  return (await compareArchive(port, points)) === 'differs' || abandoned !== undefined;
+}
+
 /** Where this node may continue the archive. After a fork that is nowhere, until a backup has begun the new history. */
 export async function endsToContinue(port: HistoryPort, sinceUnixMs: number): Promise<StoreEnds> {
-  const { backup, log, points } = await port.find({ sinceUnixMs });
-  const comparison = await compareArchive(port, points);
-  if (comparison === 'differs') return { backup: null, log: null };
-  // Without a checksum to start from, the next segment is not joined to them, and the verifier asks for a backup.
-  const vouched = (point: LogPoint | null) =>
+  const archived = await port.find({ sinceUnixMs });
+  if (await hasForked(port, archived)) return { backup: null, log: null };
+  const log = withKnownPoints(port.log(), [archived.fork?.shared]);
+  // After a point without a checksum, the next segment is marked as unverified, and the verifier asks for a backup.
+  const withChecksumIfOwn = (point: LogPoint | null) =>
     point && {
       ...point,
       historyId: point.historyId ?? port.generationId,
-      checksum: comparison === 'same' ? point.checksum : undefined,
+      checksum: compareWithLog([point], log) === 'same' ? point.checksum : undefined,
     };
-  return { backup: vouched(backup), log: vouched(log) };
+  return { backup: withChecksumIfOwn(archived.backup), log: withChecksumIfOwn(archived.log) };
 }
 
 /**
@@ -71,8 +92,9 @@ export async function endsToContinue(port: HistoryPort, sinceUnixMs: number): Pr
 export async function placeBackups(port: HistoryPort, notes: readonly BackupNote[]): Promise<BackupNote[]> {
   const [newest] = notes;
   if (newest === undefined) return [];
-  const { backup, fork, points } = await port.find({ sinceUnixMs: newest.createdAtUnixMs, skipsUnreadable: true });
-  if ((await compareArchive(port, points)) !== 'differs') {
+  const archived = await port.find({ sinceUnixMs: newest.createdAtUnixMs, skipsUnreadable: true });
+  const { backup, fork, points, abandoned } = archived;
+  if (!(await hasForked(port, archived))) {
     const generationId = backup?.historyId;
     if (fork === undefined || generationId === undefined) return [...notes];
     const own = notes.filter(({ createdAtUnixMs }) => createdAtUnixMs >= historyStartOf(generationId));
@@ -80,10 +102,12 @@ export async function placeBackups(port: HistoryPort, notes: readonly BackupNote
   }
   const isOwn = compareWithLog([pointOfBackup(newest)], port.log()) !== 'differs';
   if (!isOwn || newest.createdAtUnixMs <= (backup?.untilUnixMs ?? 0)) return [];
+  // The segments after an abandoned point are not part of the discarded history, and not shared with it.
+  const left = abandoned && compareWithLog([abandoned], port.log()) !== 'same' ? abandoned : undefined;
   const begun: Fork = {
     generationId: port.generationId,
-    shared: await sharedPoint(port, { notes, upTo: newest.slot ?? 0 }),
-    discarded: points.reduce((a, b) => (comparePoints(a, b) > 0 ? a : b)),
+    shared: await sharedPoint(port, { notes, upTo: Math.min(newest.slot ?? 0, left?.slot ?? Infinity) }),
+    discarded: left ?? points.reduce((a, b) => (comparePoints(a, b) > 0 ? a : b)),
   };
   return [{ ...newest, generationId: historyIdOf(port.generationId, newest.createdAtUnixMs), fork: begun }];
 }

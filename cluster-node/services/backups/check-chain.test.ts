@@ -94,7 +94,8 @@ describe.for([
   it('deletes only the receipts from before a backup', async () => {
     const store = await open();
     await fill(store);
-    expect(await pruneReceipts(store, await backUp(store, 3))).toBeNull();
+    const previous = await backUp(store, 3);
+    expect(await pruneReceipts(store, { oldest: previous, previous })).toBeNull();
     expect(await store.namesIn(`${CLUSTER}.log-receipts`)).toEqual([expect.stringContaining('.s3-3.')]);
     expect(await store.namesIn(`${CLUSTER}.log`)).toHaveLength(2);
   });

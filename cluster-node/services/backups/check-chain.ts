@@ -3,7 +3,7 @@
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { type BackupNote, flawOf } from '../../shared/contract/services/backups.ts';
-import { generationOfBackup } from '../../shared/contract/services/histories.ts';
+import { contradicts, generationOfBackup, inTheirHistories } from '../../shared/contract/services/histories.ts';
 import { piecesAfter } from '../../shared/contract/services/periods.ts';
 import {
   type NamedPiece,
@@ -12,10 +12,11 @@ import {
   readPieceName,
 } from '../../shared/contract/services/pieces.ts';
 import type { Chain, ChainCheck } from '../../shared/contract/services/verification.ts';
+import type { Receipt } from '../../shared/formats/receipt-name.ts';
 import { pointOfBackup } from './archive-history.ts';
-import { MAX_COMPARED_POINTS, pointOfPiece } from './archive-points.ts';
+import { inItsHistory, MAX_COMPARED_POINTS, pointOfPiece } from './archive-points.ts';
 import { noteOf, SKEW_MS, Tally } from './piece-jobs.ts';
-import { listReceipts, type Receipt } from './receipts.ts';
+import { listReceipts } from './receipts.ts';
 import { newestFirst } from './retention.ts';
 import { notedIn, type Store, sizeOf } from './store.ts';
 
@@ -40,7 +41,7 @@ export async function checkChain(store: Store, order: Order): Promise<ChainCheck
   const known = order.known?.backup === newest.name ? order.known : null;
   const found =
     note?.name === newest.name
-      ? await checkBackup(store, note, { ...order, known })
+      ? await checkBackup(store, await inItsHistory(store, note), { ...order, known })
       : broken(`${newest.name} is missing, or its metadata file is damaged`);
   return found.kind === 'intact' ? found : { ...found, backupAtUnixMs: newest.createdAtUnixMs };
 }
@@ -74,10 +75,11 @@ async function checkLog(
   const unixMs = Math.max(0, note.createdAtUnixMs - SKEW_MS);
   // In this order, because a receipt is written before its segment.
   const names = await store.namesIn(pieceFolderOf(clusterId), { after: pieceNameStart(clusterId, unixMs) });
-  const receipts = Map.groupBy(await listReceipts(store, clusterId, { side: 'after', unixMs }), ({ name }) => name);
-  const pieces = names
-    .flatMap((name) => readPieceName(name) ?? [])
-    .filter((one) => one.generationId === note.generationId);
+  const receipts = Map.groupBy(await listReceipts(store, clusterId, unixMs), ({ name }) => name);
+  const named = names.flatMap((name) => readPieceName(name) ?? []);
+  const pieces = inTheirHistories({ backups: [note], pieces: named }).pieces.filter(
+    (one) => one.generationId === note.generationId,
+  );
   let chain = start;
   let isJoined = start.end.checksum !== undefined;
   const points = [start.end];
@@ -85,11 +87,10 @@ async function checkLog(
     const found = await checkPiece(store, { piece, receipts: receipts.get(piece.name) ?? [] }, order);
     if ('kind' in found) return found;
     const { before, after } = found.link ?? {};
-    // Only a segment that begins inside the file before it has no checksum to compare. Its sender has compared the two.
-    const previous = piece.firstSlot === chain.end.slot + 1 ? chain.end : undefined;
-    if (before !== undefined && (previous?.checksum ?? before) !== before)
+    if (found.link && contradicts({ ...piece, link: found.link }, chain.end))
       return broken(`${piece.name} does not continue the file before it: their running checksums differ`);
-    isJoined &&= after !== undefined && (before !== undefined || piece.firstSlot <= start.end.slot);
+    // A sender records `before` only after it has found the previous file's end in its own log.
+    isJoined &&= before !== undefined;
     chain = { ...chain, end: pointOfPiece(piece, after), lastWriter: found.sentBy };
     points.push(chain.end);
   }
@@ -117,7 +118,10 @@ async function checkPiece(
     for await (const chunk of store.read(name)) read.add(chunk);
     matching = matching.filter(({ crc }) => crc === read.crc);
   }
-  const receipt = matching.find(({ link }) => link !== undefined) ?? matching[0];
+  const receipt =
+    matching.find(({ link }) => link?.before !== undefined) ??
+    matching.find(({ link }) => link !== undefined) ??
+    matching[0];
   if (receipt === undefined) return broken(`${name} is damaged`);
   return receipt.keyId === keyId
     ? receipt

@@ -22,7 +22,7 @@ import type { BackupNote } from '../../shared/contract/services/backups.ts';
 import { type Piece, pieceFolderOf, pieceName } from '../../shared/contract/services/pieces.ts';
 import type { ChainCheck } from '../../shared/contract/services/verification.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
-import { endsIn } from './archive-points.ts';
+import { findArchiveEnds } from './archive-points.ts';
 import { checkChain } from './check-chain.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
@@ -131,7 +131,7 @@ async function carryOut(
     }
     case 'findEnds':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
-      return print(await endsIn(watched(await storeOf(job.store, onProgress)), job));
+      return print(await findArchiveEnds(watched(await storeOf(job.store, onProgress)), job));
     case 'checkChain':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
@@ -252,6 +252,6 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
   const reason =
     (await prune(store, [...old, ...unfinished])) ??
     (oldest ? await prunePieces(store, oldest) : null) ??
-    (previous ? await pruneReceipts(store, previous) : null);
+    (oldest && previous ? await pruneReceipts(store, { oldest, previous }) : null);
   if (reason !== null) await written(process.stdout, Buffer.from(reason));
 }

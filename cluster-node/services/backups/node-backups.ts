@@ -30,7 +30,14 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { beginsHistory } from '../../shared/contract/services/histories.ts';
 import type { ShipperState } from '../../shared/contract/services/shipping.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
-import { type HistoryPort, placeBackups, pointOfBackup, type Search, withWritten } from './archive-history.ts';
+import {
+  failingOnReadErrors,
+  type HistoryPort,
+  placeBackups,
+  pointOfBackup,
+  type Search,
+  withKnownPoints,
+} from './archive-history.ts';
 import { answer, holdingOf } from './exchange.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
@@ -94,8 +101,9 @@ export class NodeBackups {
     this.#own = new OwnBackups(loaded.dataDir, loaded.config.clusterId, parts.stateBytes);
     this.#history = {
       ...parts.history,
-      log: () => withWritten(parts.history.log(), this.#verification.verifier?.written),
-      find: (search) => this.#find(search),
+      log: () =>
+        withKnownPoints(parts.history.log(), [this.#verification.verifier?.written, this.#shipper?.archivedUpTo]),
+      find: failingOnReadErrors((search) => this.#find(search)),
     };
     const warn = (text: string) => this.#closed.signal.aborted || logger.warn(text);
     const port: KeeperPort = {

@@ -100,7 +100,7 @@ export function shipperOf(parts: ShippingParts): LogShipper {
     // Another node may have listed the archive, and may not have the same log.
     if (lastSlot < after.slot || compareWithLog([after], history.log()) === 'differs')
       throw new Error(`the archive ends at slot ${after.slot} of a history that this cluster does not have`);
-    const link = { before: history.log().checksumAt(after.slot) ?? after.checksum, after: cut.checksum };
+    const link = { before: after.checksum, after: cut.checksum };
     const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
     await sendToStore(
       { ...job, kind: 'sendPiece', piece: head, isFirst, link, sentBy: parts.self.memberSlot },

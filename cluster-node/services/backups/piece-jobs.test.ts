@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { backupName } from '../../shared/contract/services/backups.ts';
 import { pieceName } from '../../shared/contract/services/pieces.ts';
 import { FileStreamReader } from '../../shared/formats/file-stream.ts';
-import { endsIn } from './archive-points.ts';
+import { findArchiveEnds } from './archive-points.ts';
 import { FolderStore } from './folder-store.ts';
 import { upToEnd } from './job-input.ts';
 import { prunePieces, putPiece } from './piece-jobs.ts';
@@ -53,7 +53,7 @@ describe.for([
   it('finds the end of the pieces that lead to the newest backup or continue it', async () => {
     const store = await open();
     const slots = async (generationId = CLUSTER) => {
-      const { backup, log } = await endsIn(store, { generationId, sinceUnixMs: 0 });
+      const { backup, log } = await findArchiveEnds(store, { generationId, sinceUnixMs: 0 });
       return [backup?.slot, log?.slot];
     };
     expect(await slots()).toEqual([undefined, undefined]);
@@ -138,6 +138,6 @@ it('clears away an unfinished piece once a later one is there', async () => {
   const kept = [nameOf(1, 3), `${nameOf(4, 5)}.0123abcd.part`];
   mkdirSync(join(path, FOLDER));
   for (const name of [`${nameOf(1, 2)}.0123abcd.part`, ...kept]) writeFileSync(join(path, name), 'x');
-  await endsIn(new FolderStore(path), { generationId: CLUSTER, sinceUnixMs: 0 });
+  await findArchiveEnds(new FolderStore(path), { generationId: CLUSTER, sinceUnixMs: 0 });
   expect((await new FolderStore(path).namesIn(FOLDER)).sort()).toEqual(kept);
 });

@@ -2,15 +2,17 @@
 import { crc32 } from 'node:zlib';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../../shared/contract/services/backups.ts';
-import { beginsHistory } from '../../shared/contract/services/histories.ts';
+import { beginsHistory, contradictionsIn } from '../../shared/contract/services/histories.ts';
 import {
+  isUnverified,
   type NamedPiece,
   pieceFolderOf,
   pieceNameStart,
   readPieceName,
 } from '../../shared/contract/services/pieces.ts';
+import { type Receipt, receiptName, withLinks } from '../../shared/formats/receipt-name.ts';
 import { finishedNameOf } from './folder-store.ts';
-import { listReceipts, type Receipt, receiptName } from './receipts.ts';
+import { listReceipts } from './receipts.ts';
 import { newestFirst } from './retention.ts';
 import { type Bytes, MOST_NOTE_BYTES, type Store, textOf } from './store.ts';
 
@@ -53,7 +55,7 @@ async function matchesReceipt(store: Store, name: string, { bytes, crc }: Tally)
   const piece = readPieceName(name);
   if (piece === null) return false;
   const { clusterId } = parseGenerationId(piece.generationId);
-  const receipts = await listReceipts(store, clusterId, { side: 'after', unixMs: piece.untilUnixMs });
+  const receipts = await listReceipts(store, clusterId, piece.untilUnixMs);
   return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
 }
 
@@ -79,8 +81,8 @@ export function pieceIn(name: string): NamedPiece | null {
 }
 
 /**
- * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need the one, and
- * without a log, the other is all that is left of the discarded history.
+ * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need its first
+ * backup. Without a log, the last backup before the fork is all that is left of the discarded history.
  */
 export async function exceptAtForks(
   store: Store,
@@ -91,8 +93,10 @@ export async function exceptAtForks(
   const mayBeginHistory = async (backup: NamedBackup | undefined) => {
     if (backup === undefined) return false;
     if (performance.now() > untilMs) return true;
-    const note = await noteOf(store, backup.name).catch(() => null);
-    return note !== null && beginsHistory(note);
+    return noteOf(store, backup.name).then(
+      (note) => note !== null && beginsHistory(note),
+      () => true,
+    );
   };
   const rest = new Set(expired);
   const oldestKept = sorted.findLastIndex(({ name }) => !expired.has(name));
@@ -124,12 +128,27 @@ export async function prunePieces(store: Store, oldest: NamedBackup): Promise<st
   }
 }
 
-/** Only the segments after the newest backup are verified. Returns why the deletion has failed, or null. */
-export async function pruneReceipts(store: Store, { clusterId, createdAtUnixMs }: NamedBackup): Promise<string | null> {
+/**
+ * Only the segments after the `previous` backup are still verified. A receipt that shows a doubtful join stays as long as its
+ * segment, because the restorable periods depend on it. Returns why the deletion has failed, or null.
+ */
+export async function pruneReceipts(
+  store: Store,
+  { oldest, previous }: Record<'oldest' | 'previous', NamedBackup>,
+): Promise<string | null> {
   const untilMs = performance.now() + PRUNE_PIECES_MS;
   try {
-    const receipts = await listReceipts(store, clusterId, { side: 'before', unixMs: createdAtUnixMs - SKEW_MS });
-    await removeUntil(store, receipts.map(receiptName), untilMs);
+    const receipts = await listReceipts(store, previous.clusterId);
+    const pieces = withLinks(
+      receipts.flatMap(({ name }) => readPieceName(name) ?? []),
+      receipts,
+    );
+    const contradicting = contradictionsIn(pieces).flatMap(({ ended, next }) => [ended, next]);
+    const doubtful = new Set([...pieces.filter(isUnverified), ...contradicting].map(({ name }) => name));
+    const isExpired = ({ name }: Receipt) =>
+      (readPieceName(name)?.untilUnixMs ?? Infinity) <
+      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - SKEW_MS;
+    await removeUntil(store, receipts.filter(isExpired).map(receiptName), untilMs);
     return null;
   } catch (error) {
     return (error as Error).message;

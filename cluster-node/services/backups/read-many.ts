@@ -3,7 +3,9 @@ import type { JobOf } from '../../shared/contract/services/backup-jobs.ts';
 import { pieceFolderOf, pieceNameSchema } from '../../shared/contract/services/pieces.ts';
 import { ByteQueue } from '../../shared/formats/byte-queue.ts';
 import { FILE_END, partStart } from '../../shared/formats/file-stream.ts';
-import type { Store } from './store.ts';
+import { receiptName } from '../../shared/formats/receipt-name.ts';
+import { listReceipts } from './receipts.ts';
+import { isLasting, type Store } from './store.ts';
 
 const SIZES_AT_ONCE = 32;
 
@@ -26,7 +28,12 @@ export async function listPieces(
   const lines: string[] = [];
   for (let at = 0; at < names.length; at += SIZES_AT_ONCE)
     lines.push(...(await Promise.all(names.slice(at, at + SIZES_AT_ONCE).map(lineOf))));
-  return lines.join('');
+  // A replay needs no receipts, so a reader that may not list them still gets the segments.
+  const receipts = await listReceipts(store, clusterId).catch((error: unknown) => {
+    if (isLasting(error)) return [];
+    throw error;
+  });
+  return [...lines, ...receipts.flatMap((one) => (one.link ? `${receiptName(one)}\n` : []))].join('');
 }
 
 /** A day has thousands of small pieces, and a far store needs a round trip for each. */

@@ -129,6 +129,11 @@ export class LogShipper {
     return backupWantedAfter(this.#situation());
   }
 
+  /** Where the archived log ends. It has a checksum only if a node has found that in its own log. */
+  get archivedUpTo(): LogPoint | null {
+    return this.#progress?.log ?? null;
+  }
+
   report(): LogReport {
     const progress = this.#progress;
     return {

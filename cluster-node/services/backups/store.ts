@@ -38,6 +38,25 @@ export interface Store {
   remove(name: string): Promise<void>;
 }
 
+class DamagedNoteError extends Error {}
+
+/** Of a file system and of S3. */
+const LASTING_CODES = new Set([
+  'ENOENT',
+  'EACCES',
+  'EPERM',
+  'EISDIR',
+  'ELOOP',
+  'NoSuchKey',
+  'AccessDenied',
+  'InvalidObjectState',
+]);
+
+/** Whether a read has failed because of the file itself, so that another attempt would fail too. */
+export function isLasting(error: unknown): boolean {
+  return error instanceof DamagedNoteError || LASTING_CODES.has((error as NodeJS.ErrnoException).code ?? '');
+}
+
 export const MOST_NOTE_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
 /** A store that deletes nothing collects thousands of backups, and must not use up the job's time. */
@@ -140,7 +159,7 @@ export async function notesIn(
       try {
         const note = known.find((one) => one.name === name) ?? (await read(name));
         if (note?.name === name) notes.push(note);
-        else failures?.set(name, new Error(`the metadata file ${name}${NOTE_ENDING} is damaged`));
+        else failures?.set(name, new DamagedNoteError(`the metadata file ${name}${NOTE_ENDING} is damaged`));
       } catch (error) {
         if (failures === undefined) throw error;
         failures.set(name, error as Error);

@@ -1,6 +1,7 @@
-/** A listing of archived segments. Each line is `NAME [BYTES] [unreadable]`. */
-import { type NamedPiece, readPieceName } from '../contract/services/pieces.ts';
+/** A listing of archived segments. Each line is `NAME [BYTES] [unreadable]`, or the path of a receipt, which earlier releases skip. */
+import { type Link, type NamedPiece, readPieceName } from '../contract/services/pieces.ts';
 import { minPieceBytes } from './piece-format.ts';
+import { readReceiptName, withLinks } from './receipt-name.ts';
 
 /** What age adds to a small file with one recipient: header, nonce and tag. */
 const MIN_AGE_BYTES = 200;
@@ -8,16 +9,22 @@ const MIN_AGE_BYTES = 200;
 export interface ListedPiece extends NamedPiece {
   /** What the listing shows to be wrong with this copy. Only a replay finds other damage. */
   readonly flaw?: 'truncated' | 'unreadable';
+  readonly link?: Link;
 }
 
-export function listedPiecesIn(lines: string): ListedPiece[] {
-  return lines.split('\n').flatMap((line): ListedPiece | [] => {
+export function listedPiecesIn(listing: string): ListedPiece[] {
+  const lines = listing.split('\n');
+  const pieces = lines.flatMap((line): ListedPiece | [] => {
     const [, name = '', bytes, unreadable] = /^(\S+)(?: (\d+))?( unreadable)?$/.exec(line) ?? [];
     const piece = readPieceName(name);
     if (piece === null) return [];
     if (bytes !== undefined && isTruncated(piece, Number(bytes))) return { ...piece, flaw: 'truncated' };
     return unreadable ? { ...piece, flaw: 'unreadable' } : piece;
   });
+  return withLinks(
+    pieces,
+    lines.flatMap((line) => readReceiptName(line) ?? []),
+  );
 }
 
 /** Whether the file is too short for the entries that its name promises. */

@@ -15,7 +15,7 @@ import {
 import type { DutiesFile } from './duties.ts';
 import { forkSchema } from './histories.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
-import { pieceNameSchema, pieceSchema } from './pieces.ts';
+import { linkSchema, pieceNameSchema, pieceSchema } from './pieces.ts';
 import { pointSchema, storeEndsSchema } from './shipping.ts';
 import { chainSchema, keyIdSchema } from './verification.ts';
 
@@ -88,12 +88,12 @@ export const archivedSchema = storeEndsSchema.extend({
   fork: forkSchema.optional(),
   /** The ends of its last files, in the order of their slots. */
   points: z.array(pointSchema).default([]),
+  /** The end of a file that a later segment follows by its slots, but not by its checksum. */
+  abandoned: pointSchema.optional(),
+  /** A file was skipped because of this error, which may not recur. */
+  readError: z.string().optional(),
 });
 export type Archived = z.infer<typeof archivedSchema>;
-
-/** The running checksums before a segment's first slot and after its last. The sender may not know the first. */
-const linkSchema = z.object({ before: z.number().optional(), after: z.number() });
-export type Link = z.infer<typeof linkSchema>;
 
 /** The node's own backups, on the disk of its log. */
 const own = { folder: z.string(), keepFreeBytes: z.number() };

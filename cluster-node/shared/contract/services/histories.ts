@@ -6,7 +6,7 @@
  */
 import * as z from 'zod';
 import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
-import type { Piece } from './pieces.ts';
+import type { LinkedPiece, Piece } from './pieces.ts';
 import { type LogPoint, pointSchema } from './shipping.ts';
 
 /** Every backup of a later history has this in its note at the destination. */
@@ -83,10 +83,55 @@ export function forksIn(backups: readonly HistoryBackup[]): Map<string, Fork> {
   return new Map(forks.sort(([a], [b]) => historyStartOf(a) - historyStartOf(b)));
 }
 
-/** A generation's current history is that of its newest backup. */
+/** A cluster never returns to a history that it has left, so the current one is the one that began last. */
 export function currentHistoryOf(generationId: string, backups: readonly HistoryBackup[]): string {
-  const own = backups.filter((one) => generationOfBackup(one) === generationId);
-  return own.sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs).at(-1)?.generationId ?? generationId;
+  return [...forksIn(backups)].findLast(([, fork]) => fork.generationId === generationId)?.[0] ?? generationId;
+}
+
+interface Files<B, P> {
+  readonly backups: readonly B[];
+  readonly pieces: readonly P[];
+}
+
+/** After a downgrade, nodes write the generation's ID again. Their files belong to the history that was current at the time. */
+export function inTheirHistories<B extends HistoryBackup, P extends Piece>(files: Files<B, P>): Files<B, P> {
+  const forks = [...forksIn(files.backups)];
+  const forkBefore = (writtenId: string | undefined, unixMs: number) =>
+    forks.findLast(
+      ([historyId, { generationId, discarded }]) =>
+        generationId === writtenId && unixMs > Math.max(historyStartOf(historyId), discarded.untilUnixMs),
+    );
+  return {
+    backups: files.backups.map((one) => {
+      const found = forkBefore(one.generationId, one.createdAtUnixMs);
+      return found ? { ...one, generationId: found[0], fork: found[1] } : one;
+    }),
+    pieces: files.pieces.map((one) => {
+      const found = forkBefore(one.generationId, one.untilUnixMs);
+      return found ? { ...one, generationId: found[0] } : one;
+    }),
+  };
+}
+
+/** Whether the segment has another checksum at that point's slot. The two are then not of one history. */
+export function contradicts(
+  { firstSlot, lastSlot, link }: LinkedPiece,
+  { slot, checksum }: { readonly slot?: number | undefined; readonly checksum?: number | undefined },
+): boolean {
+  const own = slot === firstSlot - 1 ? link?.before : slot === lastSlot ? link?.after : undefined;
+  return own !== undefined && checksum !== undefined && own !== checksum;
+}
+
+/** Pairs each segment that contradicts the end of another with that other. */
+export function contradictionsIn<P extends LinkedPiece>(pieces: readonly P[]): { ended: P; next: P }[] {
+  const linked = pieces.filter(({ link }) => link !== undefined);
+  const byEnd = Map.groupBy(linked, ({ generationId, lastSlot }) => `${generationId} ${lastSlot}`);
+  return linked.flatMap((next) => {
+    const ended = byEnd
+      .get(`${next.generationId} ${next.firstSlot - 1}`)
+      ?.find(({ lastSlot, link }) => contradicts(next, { slot: lastSlot, checksum: link?.after }));
+    return ended ? { ended, next } : [];
+  });
 }
 
 /** The IDs of the discarded histories, each with the last point that the current history is known to share with it. */
@@ -116,11 +161,8 @@ export function isDiscardedAt(
 }
 
 /** Lists the files from before a fork once more, as files of the later history. Each history is then complete by itself. */
-export function withSharedFiles<B extends HistoryBackup, P extends Piece>(files: {
-  readonly backups: readonly B[];
-  readonly pieces: readonly P[];
-}): { backups: readonly B[]; pieces: readonly P[] } {
-  let { backups, pieces } = files;
+export function withSharedFiles<B extends HistoryBackup, P extends Piece>(files: Files<B, P>): Files<B, P> {
+  let { backups, pieces } = inTheirHistories(files);
   for (const [generationId, fork] of forksIn(backups)) {
     const { shared } = fork;
     if (shared === null) continue;

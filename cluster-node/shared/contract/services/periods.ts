@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { parseGenerationId } from '../cluster/generation.ts';
 import type { BackupNote } from './backups.ts';
-import { discardedIn, type Fork, forksIn, generationOfHistory, withSharedFiles } from './histories.ts';
-import type { Piece } from './pieces.ts';
+import { contradicts, discardedIn, type Fork, forksIn, generationOfHistory, withSharedFiles } from './histories.ts';
+import { isUnverified, type LinkedPiece } from './pieces.ts';
 import type { LogPoint } from './shipping.ts';
 
 const momentSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
@@ -20,6 +20,8 @@ const periodSchema = z.object({
   to: momentSchema,
   /** The cluster has discarded these revisions in a fork. Their times lead to them, but their numbers may not. */
   isDiscarded: z.literal(true).optional(),
+  /** No checksum shows that its log continues the period before it. A restore checks that, and fails if it does not. */
+  isUnverified: z.literal(true).optional(),
 });
 export type Period = z.infer<typeof periodSchema>;
 
@@ -38,35 +40,51 @@ export type Gap = z.infer<typeof gapSchema>;
 export const restorableSchema = z.object({ periods: z.array(periodSchema), gaps: z.array(gapSchema) });
 export type Restorable = z.infer<typeof restorableSchema>;
 
-type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId' | 'fork'>;
+type Base = Pick<BackupNote, 'createdAtUnixMs' | 'revision' | 'slot' | 'checksum' | 'generationId' | 'fork'>;
 
 /**
  * The unbroken row of pieces that continues a backup, in the order of a replay. A piece may begin with slots that are
- * applied already. Empty for the backup of an earlier release, whose note has no slot.
+ * applied already. Files join by checksum wherever both have one. Empty for the backup of an earlier release, whose note has
+ * no slot.
  */
-export function piecesAfter<T extends Piece>(backup: Base, pieces: readonly T[]): T[] {
+export function piecesAfter<T extends LinkedPiece>(backup: Base, pieces: readonly T[]): T[] {
   return rowAfter(backup, inOrder(pieces.filter(({ generationId }) => generationId === backup.generationId)));
 }
 
-function inOrder<T extends Piece>(pieces: readonly T[]): T[] {
+function inOrder<T extends LinkedPiece>(pieces: readonly T[]): T[] {
   return pieces.toSorted((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
 }
 
-function rowAfter<T extends Piece>({ slot, createdAtUnixMs }: Base, ordered: readonly T[]): T[] {
+function isFurther(
+  { lastSlot, untilUnixMs }: LinkedPiece,
+  { slot, unixMs }: { slot: number; unixMs: number },
+): boolean {
+  return (lastSlot - slot || untilUnixMs - unixMs) > 0;
+}
+
+function rowAfter<T extends LinkedPiece>({ slot, createdAtUnixMs, checksum }: Base, ordered: readonly T[]): T[] {
   if (slot === undefined) return [];
   const row: T[] = [];
-  let reached = { lastSlot: slot, untilUnixMs: createdAtUnixMs };
+  let reached = { slot, unixMs: createdAtUnixMs, checksum };
   for (const piece of ordered) {
-    const isFurther = (piece.lastSlot - reached.lastSlot || piece.untilUnixMs - reached.untilUnixMs) > 0;
-    if (!isFurther || piece.firstSlot > reached.lastSlot + 1) continue;
+    if (!isFurther(piece, reached) || piece.firstSlot > reached.slot + 1 || contradicts(piece, reached)) continue;
     row.push(piece);
-    reached = piece;
+    reached = { slot: piece.lastSlot, unixMs: piece.untilUnixMs, checksum: piece.link?.after };
   }
   return row;
 }
 
 /** A piece with a flaw continues no period, but shows that the log went on. */
-type FoundPiece = Piece & { readonly flaw?: string };
+type FoundPiece = LinkedPiece & { readonly flaw?: string };
+
+type Span = Pick<Period, 'from' | 'to'>;
+
+interface FoundPeriod extends Period {
+  /** The store has pieces of later slots, which the period does not reach. */
+  readonly isOpen: boolean;
+  readonly lastSlot: number;
+  readonly unverified: readonly Span[];
+}
 
 /** The backups and pieces may be of several clusters, and may be given twice. */
 export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[]): Restorable {
@@ -89,10 +107,13 @@ export function restorableOf(notes: readonly Base[], found: readonly FoundPiece[
       return [{ clusterId, cause, from, to: next.from }];
     }),
   );
-  const periods = [...all, ...lost].sort(oldestFirst).map((period) => ({
-    ...periodSchema.parse(period),
-    generationId: generationOfHistory(period.generationId, notes),
-  }));
+  const periods = [...all, ...lost]
+    .flatMap(splitAtUnverified)
+    .sort(oldestFirst)
+    .map((period) => ({
+      ...periodSchema.parse(period),
+      generationId: generationOfHistory(period.generationId, notes),
+    }));
   return { periods, gaps };
 }
 
@@ -101,10 +122,10 @@ const oldestFirst = (a: Period, b: Period) =>
 
 /** Leaves out what the period shares with the current history, or with the history that its own `fork` has left. */
 function discardedPartOf(
-  period: Period & { lastSlot: number },
+  period: FoundPeriod,
   sharedWithCurrent: LogPoint | null | undefined,
   fork: Fork | undefined,
-): Period[] {
+): FoundPeriod[] {
   const shared = sharedWithCurrent ?? fork?.shared;
   if (shared && period.lastSlot <= shared.slot) return [];
   if (!shared || shared.untilUnixMs <= period.from.atUnixMs) return [{ ...period, isDiscarded: true }];
@@ -113,15 +134,44 @@ function discardedPartOf(
   return [{ ...period, from: { atUnixMs, revision: shared.revision }, isDiscarded: true }];
 }
 
-/** `isOpen`: the store has pieces of later slots, which the period does not reach. */
+/** A restore of these moments has to cross the start of an unverified piece, because no backup lies in between. */
+function unverifiedIn(
+  row: readonly FoundPiece[],
+  { backups, whole }: { backups: readonly Base[]; whole: Span },
+): Span[] {
+  return row.flatMap((piece, at) => {
+    if (!isUnverified(piece)) return [];
+    const previous = row[at - 1];
+    const from = previous ? { atUnixMs: previous.untilUnixMs, revision: previous.revision } : whole.from;
+    const next = backups.find(({ slot = 0, createdAtUnixMs }) => !isFurther(piece, { slot, unixMs: createdAtUnixMs }));
+    const isInside = next !== undefined && next.createdAtUnixMs < whole.to.atUnixMs;
+    return { from, to: isInside ? { atUnixMs: next.createdAtUnixMs, revision: next.revision } : whole.to };
+  });
+}
+
+function splitAtUnverified(period: FoundPeriod): Period[] {
+  const parts: Period[] = [];
+  let reached = period.from;
+  const extend = (to: Moment, label: Pick<Period, 'isUnverified'>) => {
+    if (to.atUnixMs <= reached.atUnixMs) return;
+    parts.push({ ...period, ...label, from: reached, to });
+    reached = to;
+  };
+  for (const { from, to } of period.unverified) {
+    extend(from, {});
+    extend(to, { isUnverified: true });
+  }
+  extend(period.to, {});
+  return parts.length === 0 ? [period] : parts;
+}
+
 function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundPiece[]) {
   const { clusterId, number: generation } = parseGenerationId(generationId);
-  const periods: (Period & { isOpen: boolean; lastSlot: number })[] = [];
+  const periods: FoundPeriod[] = [];
   const intact = ordered.filter(({ flaw }) => flaw === undefined);
   let reachedSlot = -1;
-  for (const backup of backups.toSorted(
-    (a, b) => (a.slot ?? 0) - (b.slot ?? 0) || a.createdAtUnixMs - b.createdAtUnixMs,
-  )) {
+  const sorted = backups.toSorted((a, b) => (a.slot ?? 0) - (b.slot ?? 0) || a.createdAtUnixMs - b.createdAtUnixMs);
+  for (const backup of sorted) {
     const { slot = 0, createdAtUnixMs, revision } = backup;
     const from = { atUnixMs: createdAtUnixMs, revision };
     const current = periods.at(-1);
@@ -130,11 +180,13 @@ function periodsOf(generationId: string, backups: readonly Base[], ordered: read
       continue;
     }
     if (rowAfter(backup, ordered).length === 0) continue;
-    const last = rowAfter(backup, intact).at(-1) ?? { lastSlot: slot, untilUnixMs: createdAtUnixMs, revision };
+    const row = rowAfter(backup, intact);
+    const last = row.at(-1) ?? { lastSlot: slot, untilUnixMs: createdAtUnixMs, revision };
     reachedSlot = last.lastSlot;
     const to = { atUnixMs: Math.max(last.untilUnixMs, createdAtUnixMs), revision: last.revision };
     const isOpen = reachedSlot < (ordered.at(-1)?.lastSlot ?? 0);
-    periods.push({ clusterId, generation, generationId, from, to, isOpen, lastSlot: reachedSlot });
+    const unverified = unverifiedIn(row, { backups: sorted, whole: { from, to } });
+    periods.push({ clusterId, generation, generationId, from, to, isOpen, lastSlot: reachedSlot, unverified });
   }
   return periods;
 }

@@ -20,6 +20,19 @@ export const pieceSchema = z.object({
 });
 export type Piece = z.infer<typeof pieceSchema>;
 
+/**
+ * The running checksums before a segment's first slot and after its last. `before` is missing if the sender could not compare
+ * the end of the previous file with its own log.
+ */
+export const linkSchema = z.object({ before: z.number().optional(), after: z.number() });
+export type Link = z.infer<typeof linkSchema>;
+
+/** Without a `link`, the segment is of an earlier release, or its receipt showed nothing unusual and was pruned. */
+export type LinkedPiece = Piece & { readonly link?: Link };
+
+/** Only a replay can tell whether such a segment continues the file before it. */
+export const isUnverified = ({ link }: LinkedPiece) => link !== undefined && link.before === undefined;
+
 export interface NamedPiece extends Piece {
   /** Its path in the store, such as `c-k3x9q2ab.log/20261126T120030.000Z.g1.s1201-1340.r977.piece.age`. */
   readonly name: string;

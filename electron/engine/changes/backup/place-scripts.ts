@@ -13,6 +13,7 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { amongReceipts } from '../../../../cluster-node/shared/formats/receipt-name.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';
@@ -80,8 +81,14 @@ export const listPieceFiles: ReadingScript<AtPath & { clusterId: string }, void>
     const probe = endedIfHanging([...enter(at), `[ ! -e ${folder} ] || ls -f ${folder} > /dev/null`].join('; '));
     const print = String.raw`\( -readable -printf '%p %s\n' -o -printf '%p %s unreadable\n' \)`;
     // Sizes and permissions cost NFS a round trip for each file, so only the probe has the short time limit.
-    const find = `exec timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
-    return commandOf([`(${probe}) || exit`, ...enter(at), `[ -e ${folder} ] || exit 0`, find].join('; '), at.asNode);
+    const find = `timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
+    // After the segments, because a receipt is written before its segment.
+    const receipts = shellQuote(amongReceipts(pieceFolderOf(at.clusterId)));
+    const links = `[ ! -r ${receipts} ] || exec timeout ${MAX_LISTING_SECONDS} find ${receipts} -ignore_readdir_race -maxdepth 1 -name '*.l*-*.m*'`;
+    return commandOf(
+      [`(${probe}) || exit`, ...enter(at), `[ -e ${folder} ] || exit 0`, `${find} || exit`, links].join('; '),
+      at.asNode,
+    );
   },
   read: noOutput,
 };

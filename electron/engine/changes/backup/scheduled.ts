@@ -13,7 +13,11 @@ import {
   s3StoreSchema,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { discardedIn, isDiscardedAt } from '../../../../cluster-node/shared/contract/services/histories.ts';
+import {
+  discardedIn,
+  inTheirHistories,
+  isDiscardedAt,
+} from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/shared/formats/piece-listing.ts';
@@ -172,7 +176,8 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
     }
   const stored = listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes));
   const discarded = discardedIn(stored);
-  const lost = new Set(stored.filter((note) => isDiscardedAt(note, discarded)).map(({ name }) => name));
+  const placed = inTheirHistories({ backups: stored, pieces: [] }).backups;
+  const lost = new Set(placed.filter((note) => isDiscardedAt(note, discarded)).map(({ name }) => name));
   const backups = [...byName.values()].map((one) =>
     lost.has(one.name) ? { ...one, isDiscarded: true as const } : one,
   );

@@ -50,6 +50,10 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     writeFileSync(join(folder, 'c-1.log/empty'), '');
     symlinkSync('../secret', join(folder, 'c-1.log/link'));
     expect(list().stdout.split('\n').sort()).toEqual(['', 'c-1.log/a 4', 'c-1.log/empty 0']);
+    mkdirSync(join(folder, 'c-1.log-receipts'));
+    const [linked, plain] = ['c-1.log-receipts/a.l-7.m1.knone.b4.c9', 'c-1.log-receipts/a.m1.knone.b4.c9'];
+    for (const name of [linked, plain]) writeFileSync(join(folder, name), '');
+    expect(list().stdout.split('\n').slice(2)).toEqual([linked, '']);
     const names = ['a', 'empty', 'a', 'link', 'a'].map((name) => `c-1.log/${name}`);
     writeFileSync(join(folder, 'tar'), 'exit 127', { mode: 0o755 });
     const withoutTar = { PATH: `${folder}:${process.env['PATH']}` };

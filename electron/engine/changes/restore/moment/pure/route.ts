@@ -15,7 +15,7 @@ import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-no
 /** A write has the time at which it arrived, and may be chosen this much later. */
 export const IN_FLIGHT_MS = 10_000;
 
-type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId' | 'fork'>;
+type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'checksum' | 'generationId' | 'fork'>;
 
 export interface Holdings<B extends Note = Note, P extends Piece = Piece> {
   readonly backups: readonly B[];
