@@ -41,7 +41,7 @@ export interface Control {
   readonly breaks: 'oneValueIsChosen' | 'stopEntryEndsConfiguration' | 'stopEntryTakesEffectOnce' | 'leftoversStayOut';
 }
 
-/** By the name of the rule. Without `needsBarrier`, the model is the protocol of 0.5.0. */
+/** The keys are the names of the rules. Without `needsBarrier`, the model is the protocol of 0.5.0. */
 export const CONTROLS: Readonly<Record<string, Control>> = {
   needsBarrier: { search: 'gaps', breaks: 'leftoversStayOut' },
   isLeftover: { search: 'long', breaks: 'leftoversStayOut' },

@@ -37,12 +37,12 @@ describe('the simulator', () => {
     expect(seen['faultyInEarlyPage']).toBeGreaterThan(0);
   });
 
-  it.for(groups(201, 200))('finds no violation in the odd seeds %i to %i', (seeds) => {
+  it.for(groups(251, 175))('finds no violation in the odd seeds %i to %i', (seeds) => {
     expect(expectSafe(seeds)['changes']).toBeGreaterThan(0);
   });
 
-  it('finds no violation in the odd seeds 101 to 199, in which disks lose data while members change', () => {
-    const seen = expectSafe([101, 199]);
+  it('finds no violation in the odd seeds 101 to 249, in which disks lose data while members change', () => {
+    const seen = expectSafe([101, 249]);
     expect(seen['changes']).toBeGreaterThan(25);
     expect(seen['losingAndChanging']).toBeGreaterThan(0);
     expect(seen['offeredSnapshot']).toBeGreaterThan(0);

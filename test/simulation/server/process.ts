@@ -39,7 +39,7 @@ export class ServerProcess extends VirtualProcess {
   readonly loop: CoreLoop;
   readonly port: ClientPort;
   readonly renewals: LeaseRenewals;
-  /** By their gRPC paths. */
+  /** The keys are gRPC paths. */
   readonly methods: ReadonlyMap<string, UnaryMethod>;
 
   constructor({ configuration, checker }: ServerWorld, parts: ProcessParts) {

@@ -6,7 +6,7 @@ import { decodeCommand } from '../../../cluster-node/kv/command.ts';
 export interface Write {
   /** The node that was called, and a number that is unique in the seed. */
   readonly call: RequestId;
-  /** Of an undo: the key must not have changed after this revision. */
+  /** An undo's key must not have changed after this revision. */
   readonly since?: number;
 }
 
