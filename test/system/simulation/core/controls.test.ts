@@ -14,6 +14,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['proposes before it learned what is decided', 23],
   ['believes a notice about any ballot', 11],
   ['counts what is decided for a leader that it has left', 1278],
+  ['takes a barrier for one of the leader that proposed it again', 1070],
   ['proposes past a stop entry', 25],
   ['counts a learner as a voter', 23],
   ['counts by the quorums of the configuration before', 23],
@@ -32,7 +33,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['reads on the strength of an earlier round', 244],
   ['ends leases by a clock that runs twice as fast', 29],
   ['leaves the leases out of a snapshot', 109],
-  ['never tells a follower to stop', 27],
+  ['never tells a follower to stop', 171],
   ['writes again for a retried request', 68],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
