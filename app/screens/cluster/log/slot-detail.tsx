@@ -135,7 +135,7 @@ function SlotValue({ value, from }: { value: ShownValue | null; from: string | n
 function Value({ value }: { value: ShownValue }) {
   switch (value.kind) {
     case 'noOp':
-      return <p>A new leader wrote this no-op, which changes no data, to fill a gap or to begin its own entries.</p>;
+      return <p>A new leader wrote this no-op, which changes no data, to fill a gap or as its barrier.</p>;
     case 'stopEntry':
       return (
         <p>

@@ -148,7 +148,7 @@ function outdated(lease: string, cluster: string): FailureError {
   return new FailureError({
     kind: 'consentOutdated',
     message: `Lease ${lease} was not revoked. Since the preview, keys were attached to it, or ${cluster} was restored or recovered.`,
-    nextStep: 'Revoke the lease again for a new preview. If a client keeps attaching keys, stop or block it first.',
+    nextStep: 'Review the lease's current keys, and revoke it again. If a client keeps attaching keys, stop or block it first.',
   });
 }
 
