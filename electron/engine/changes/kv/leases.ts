@@ -148,7 +148,8 @@ function outdated(lease: string, cluster: string): FailureError {
   return new FailureError({
     kind: 'consentOutdated',
     message: `Lease ${lease} was not revoked. Since the preview, keys were attached to it, or ${cluster} was restored or recovered.`,
-    nextStep: 'Review the lease's current keys, and revoke it again. If a client keeps attaching keys, stop or block it first.',
+    nextStep:
+      'Review its current keys, and revoke the lease again. If a client keeps attaching keys, stop or block it first.',
   });
 }
 
