@@ -2,6 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
+import { historyIdOf } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { runUndo, type UndoPlan } from '../../../../electron/contract/key-undo.ts';
 import { anyChange } from '../../../../electron/engine/changes/kv/selection.ts';
 import { archivedHistory } from '../../../fixtures/archived-history.ts';
@@ -146,8 +147,9 @@ it('reads nothing from a discarded history, also if it was loaded before the for
   expect(await reasons()).toBeUndefined();
   cluster.fork = { text: 'It has forked.', nextStep: 'Wait.' };
   expect(await reasons()).toEqual([expect.stringContaining('It has forked.')]);
+  const afterAllFiles = Date.UTC(2100, 0);
   const discarded = { slot: 9, revision: 9, untilUnixMs: 0 };
-  [cluster.fork, cluster.historyId] = [undefined, `${cluster.generationId}/1/1000`];
+  [cluster.fork, cluster.historyId] = [undefined, historyIdOf(cluster.generationId, afterAllFiles)];
   await store.backUp({
     generationId: cluster.historyId,
     fork: { generationId: cluster.generationId, shared: null, discarded },
