@@ -4,11 +4,11 @@ import type { Invariant } from './story.ts';
 export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken: Invariant]>> = {
   applyFinishesDestruction: [70, 'acknowledged writes are kept'],
   authorityWithoutMajority: [165, 'no outage without consent'],
-  conflictsIgnored: [20, 'the remedies lead to a serving cluster'],
+  conflictsIgnored: [49, 'a stopped node stays stopped'],
   consentUnchecked: [77, 'no outage without consent'],
   disksOverlooked: [3, 'acknowledged writes are kept'],
   emptiedHostsSeededAgain: [255, 'acknowledged writes are kept'],
-  leasesOutliveRestore: [4, 'one holder of the lock'],
+  leasesOutliveRestore: [23, 'one holder of the lock'],
   lossDatedTooLate: [24, 'acknowledged writes are kept'],
   outageCalledUnknown: [227, 'the verdict is what clients see'],
   progressIgnored: [8, 'no command fails for slowness'],
