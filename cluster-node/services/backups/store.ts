@@ -40,7 +40,7 @@ export interface Store {
 
 class DamagedNoteError extends Error {}
 
-/** Of a file system and of S3. */
+/** Error codes of a file system and of S3. */
 const LASTING_CODES = new Set([
   'ENOENT',
   'EACCES',
