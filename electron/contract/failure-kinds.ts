@@ -81,6 +81,8 @@ export type SshErrorKind =
   | 'commandFailed'
   /** The command was sent, but its end was not seen. Check its effect before deciding. `cause` has the reason. */
   | 'outcomeUnknown'
+  /** A script that only reads did not run to its end, or some of its output is missing. */
+  | 'scriptCutOff'
   | 'outputTooLarge'
   /** The caller's signal was aborted. If the command had been sent, it may have been executed. */
   | 'aborted'

@@ -30,8 +30,7 @@ export const probeDisks: Script<ProbeRequest, Probed> = {
 /** Returns a script for `sh -s`. */
 export function probeScript({ folders, oldDataDir, withinSeconds }: ProbeRequest): string {
   const [old, next, data] = [folders.old, folders.new, oldDataDir].map(shellQuote);
-  return `synod_main() {
-write() {
+  return `write() {
   [ -d "$1" ] || exit 0
   file=$(mktemp "$1/.synod-check-XXXXXXXX") || exit 1
   sync "$file"; code=$?
@@ -51,8 +50,6 @@ probe new ${next}
 if [ -d ${data} ] && [ "$(stat -c %d ${data})" = "$(stat -c %d ${next} 2>/dev/null)" ]; then
   printf 'frees\\t%s\\n' "$(du -sk ${data} 2>/dev/null | cut -f 1)"
 fi
-}
-synod_main
 `;
 }
 

@@ -5,7 +5,7 @@
 import type { CheckFix, CheckItem } from '../../../contract/checks.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { scriptFromStdin } from '../../hosts/ssh/basics/shell-command.ts';
+import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
@@ -40,8 +40,8 @@ export function beginFix(parts: HostContext, request: FixRequest): Operation {
     };
     const execute = async () => {
       const root = await parts.privileges.root(hostId, signal);
-      const script = `set -e\n${commands.join('\n')}\n`;
-      await root.exec(scriptFromStdin, { stdin: script, signal });
+      const shell = `set -e\n${commands.join('\n')}\n`;
+      await runScript(root, { name: 'fix', effect: 'changes', shell }, { signal });
     };
     return runFix(run, { request, host, deeds: { look, execute } });
   });

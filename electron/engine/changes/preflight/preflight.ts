@@ -13,7 +13,7 @@ import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { PreflightRequest } from '../../../contract/preflight.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { type GatheredFacts, listeningIn } from '../../hosts/registry/facts.ts';
-import { scriptFromStdin } from '../../hosts/ssh/basics/shell-command.ts';
+import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../../hosts/ssh/connection.ts';
 import { elevated } from '../../hosts/ssh/elevation.ts';
@@ -108,8 +108,8 @@ async function look(parts: HostContext, { hostId, request, signal, machines }: L
   const connection = await hosts.connection(hostId, signal);
   const { name } = hosts.get(hostId);
   const ask = async (isKnownMachine: boolean) => {
-    const stdin = probeScript(request.dataDir, { isKnownMachine });
-    return (await connection.exec(scriptFromStdin, { stdin, signal })).stdout;
+    const shell = probeScript(request.dataDir, { isKnownMachine });
+    return runScript(connection, { name: 'preflight', effect: 'reads', shell }, { signal });
   };
   const whole = async (): Promise<Machine> => {
     const probed = await ask(false);
@@ -152,15 +152,15 @@ async function measureSync(
   { rights, data }: HostProbe,
   signal: AbortSignal,
 ): Promise<DiskSync | null> {
-  const options = {
-    stdin: diskSyncScript(data.at),
-    patienceMs: limitMs.doubtfulDisk,
-    expectedExitCodes: [0, 1],
-    signal,
-  };
+  const script = { name: 'disk sync', effect: 'reads', shell: diskSyncScript(data.at) } as const;
   const elevation = { kind: 'sudo', password: null, needsTerminal: false } as const;
   const executor = rights === 'sudo' ? elevated(connection, elevation) : connection;
-  return parseDiskSync((await executor.exec(scriptFromStdin, options)).stdout);
+  try {
+    return parseDiskSync(await runScript(executor, script, { patienceMs: limitMs.doubtfulDisk, signal }));
+  } catch (error) {
+    if (error instanceof SshError && error.kind === 'commandFailed') return null;
+    throw error;
+  }
 }
 
 async function itemsOf(

@@ -12,7 +12,7 @@ import type { Executor } from '../ssh/elevation.ts';
 export function asNodeUser(place: PlaceName, folders: readonly string[], lines: string): string {
   const script = `set -eu\numask 077\n${lines}\n`;
   if (place === 'home') return `(${script})`;
-  // Standard input has the rest of root's script, which may contain keys.
+  // The node's user must not get root's standard input.
   return `(${NODE_USER_FUNCTIONS}
 cd /
 for folder in ${[...new Set(folders)].map(shellQuote).join(' ')}; do open_to_node "$folder" || exit 1; done

@@ -20,7 +20,7 @@ export interface HostCall {
   readonly stdoutTo?: Writable | undefined;
 }
 
-/** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. */
+/** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. See `runScript`. */
 export interface HostReader {
   /** Logs in, and becomes root if the login says so. Every other call does that too. */
   connect(login: Login, signal?: AbortSignal): Promise<void>;

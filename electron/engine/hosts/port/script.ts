@@ -2,8 +2,8 @@
  * A script is one thing that can be done on a host, with typed input and output. Over SSH it is shell text. A simulated
  * host acts on the input alone, so the input is data and never shell lines.
  */
-import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import type { ExecOptions } from '../ssh/command-run.ts';
+import type { SentScript } from '../ssh/run-script.ts';
 
 /** The simulated host has one implementation for each, and does not compile without it. */
 export type ScriptName =
@@ -39,8 +39,7 @@ export type ScriptName =
   | 'readPieces'
   | 'backupJob';
 
-/** Text is a script for `sh -s`, which does not appear in the host's process list. */
-export type Shell = string | { readonly command: ShellCommand; readonly stdin?: string };
+export type Shell = SentScript['shell'];
 
 export type ScriptLimits = Readonly<Pick<ExecOptions, 'patienceMs' | 'timeoutMs' | 'maxOutputBytes'>>;
 
@@ -49,7 +48,7 @@ interface ScriptWith<Effect, Input, Output> {
   readonly effect: Effect;
   readonly limits?: ScriptLimits;
   readonly shell: (input: Input) => Shell | Promise<Shell>;
-  /** Only called if the script has ended with 0. */
+  /** Only called if the script has run to its end, with exit code 0. */
   readonly read: (stdout: string, input: Input) => Output;
 }
 

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { deflateSync } from 'node:zlib';
 import type { Hosts } from '../registry/hosts.ts';
 import type { Privileges } from '../registry/privileges.ts';
-import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import { runScript } from '../ssh/run-script.ts';
 import type { Executor } from '../ssh/elevation.ts';
 import { upload } from '../ssh/upload.ts';
 import { nodeUserExecutor } from './as-node-user.ts';
@@ -20,9 +20,7 @@ export function sshSession(executor: Executor): HostSession {
   return {
     run: async (script, input, options) => {
       const shell = await script.shell(input);
-      const { command, stdin } = typeof shell === 'string' ? { command: scriptFromStdin, stdin: shell } : shell;
-      const { stdout } = await executor.exec(command, { ...options, stdin });
-      return script.read(stdout, input);
+      return script.read(await runScript(executor, { ...script, shell }, options), input);
     },
     upload: async ({ compress, asNode, ...file }, signal) =>
       upload(asNode ? nodeUserExecutor(executor) : executor, {

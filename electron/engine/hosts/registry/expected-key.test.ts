@@ -1,6 +1,7 @@
+import { execSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
-import type { HostConnection } from '../ssh/connection.ts';
+import type { Executor } from '../ssh/elevation.ts';
 import { refuseOtherKey } from './expected-key.ts';
 
 const keyOf = (name: string) => Buffer.from(`\0\0\0${name}`);
@@ -9,7 +10,13 @@ const expected = fingerprintOf(keyOf('ed25519'));
 function compare({ trusted, onHost }: { trusted: string[]; onHost: string[] }): Promise<void> {
   const lines = trusted.map((name) => ({ publicKey: keyOf(name).toString('base64'), path: 'known' }) as KnownHostLine);
   const stdout = onHost.map((name) => `ssh-${name} ${keyOf(name).toString('base64')} root@db1\n`).join('');
-  const connection = { exec: async () => ({ stdout }) } as unknown as HostConnection;
+  const connection: Executor = {
+    label: 'db1',
+    exec: async (command, options) => {
+      const input = `cat() { printf %s '${stdout}'; }\n${options?.stdin as string}`;
+      return { exitCode: 0, stdout: execSync(command, { input, encoding: 'utf8' }), stderr: '' };
+    },
+  };
   return refuseOtherKey({ name: 'db1', known: { name: 'db1', lines }, connection }, expected);
 }
 

@@ -2,8 +2,8 @@
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { fingerprintOf } from '../ssh/basics/known-hosts.ts';
-import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
-import type { HostConnection } from '../ssh/connection.ts';
+import { runScript } from '../ssh/run-script.ts';
+import type { Executor } from '../ssh/elevation.ts';
 import type { KnownKeys } from './host-targets.ts';
 
 const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
@@ -15,11 +15,11 @@ const fingerprintOfText = (key: string) => fingerprintOf(Buffer.from(key, 'base6
  * of another type or by a certificate, so its own list of keys counts too.
  */
 export async function refuseOtherKey(
-  host: { readonly name: string; readonly known: KnownKeys; readonly connection: Pick<HostConnection, 'exec'> },
+  host: { readonly name: string; readonly known: KnownKeys; readonly connection: Executor },
   expected: string,
 ): Promise<void> {
   const { lines } = host.known;
-  const { stdout } = await host.connection.exec(scriptFromStdin, { stdin: PUBLIC_KEYS });
+  const stdout = await runScript(host.connection, { name: 'host keys', effect: 'reads', shell: PUBLIC_KEYS });
   const trusted = lines.map(({ publicKey }) => fingerprintOfText(publicKey));
   const all = [...trusted, ...(stdout.match(/(?<= )AAAA\S+/g) ?? []).map(fingerprintOfText)];
   if (all.length === 0 || all.includes(expected)) return;

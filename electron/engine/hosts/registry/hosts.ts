@@ -10,7 +10,7 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import { runScript } from '../ssh/run-script.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { ConfigWorld } from '../ssh/config/world.ts';
 import type { HostConnection, HostConnectionState } from '../ssh/connection.ts';
@@ -87,8 +87,8 @@ export class Hosts {
         return {
           state: () => connection.state,
           facts: async (known) => {
-            const stdin = factsScript(nodeAddressesOf(host), known);
-            const { stdout } = await connection.exec(scriptFromStdin, { stdin, signal });
+            const shell = factsScript(nodeAddressesOf(host), known);
+            const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell }, { signal });
             return parseFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
           },
         };

@@ -11,7 +11,7 @@ import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import { knownHostName, type OfferedHostKey } from '../ssh/basics/known-hosts.ts';
-import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import { runScript } from '../ssh/run-script.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../ssh/basics/target.ts';
 import type { HostConnection } from '../ssh/connection.ts';
@@ -47,8 +47,8 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
       await trustExpected(error, login, { known, target, own: parts.targets.ownKnownHosts(before) });
       return parts.connect(target);
     });
-    const options = { stdin: factsScript(nodeAddressesOf(wanted)) };
-    const { stdout } = await connection.exec(scriptFromStdin, options);
+    const shell = factsScript(nodeAddressesOf(wanted));
+    const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell });
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
     if (was !== null && is !== null && was !== is)

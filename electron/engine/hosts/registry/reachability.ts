@@ -18,7 +18,7 @@ export function sinceWhen(before: Reachability, next: Reachability): number {
 
 /** For a host that accepts the login but cannot be used. The login must be fixed. */
 export function withDoubt(before: Reachability, failure: Failure, nowUnixMs: number): Reachability {
-  const isUseless = ['authFailed', 'commandFailed', 'badFacts'].includes(failure.kind);
+  const isUseless = ['authFailed', 'commandFailed', 'scriptCutOff', 'badFacts'].includes(failure.kind);
   if (before.state !== 'reachable' || !isUseless) return before;
   return { state: 'authFailed', sinceUnixMs: nowUnixMs, offeredKey: null, failure };
 }

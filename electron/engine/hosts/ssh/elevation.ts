@@ -5,9 +5,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
-import { posixShell, type ShellCommand, ShellFragment, scriptFromStdin, sh } from './basics/shell-command.ts';
+import { posixShell, type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import type { ExecOptions, ExecResult } from './command-run.ts';
 import type { HostConnection } from './connection.ts';
+import { runScript } from './run-script.ts';
 
 /** Runs commands on a host, as the login or as root. */
 export type Executor = Pick<HostConnection, 'label' | 'exec'>;
@@ -46,7 +47,7 @@ esac
 
 /** Asks the host and changes nothing. Throws SshError. */
 export async function findRights(connection: Executor): Promise<Rights> {
-  const { stdout } = await connection.exec(scriptFromStdin, { stdin: rightsScript });
+  const stdout = await runScript(connection, { name: 'rights', effect: 'reads', shell: rightsScript });
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
   if (kind === 'sudo' || kind === 'password') return { kind, needsTerminal: rest[0] === 'terminal' };

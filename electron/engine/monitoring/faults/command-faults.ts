@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import { type ShellCommand, scriptFromStdin } from '../../hosts/ssh/basics/shell-command.ts';
+import type { ShellCommand } from '../../hosts/ssh/basics/shell-command.ts';
+import { runScript } from '../../hosts/ssh/run-script.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
@@ -158,8 +159,7 @@ export class CommandFaults {
   async #run(hostId: string, script: ShellCommand): Promise<HeldCommand[]> {
     const { signal } = this.#closed;
     const connection = await this.#parts.hosts.connection(hostId, signal);
-    // The braces keep a script that arrives in part from running in part.
-    const stdin = `{\n${script}\n}\n`;
-    return parseHeld((await connection.exec(scriptFromStdin, { stdin, signal, patienceMs: ANSWER_WITHIN_MS })).stdout);
+    const sent = { name: 'custom fault', effect: 'changes', shell: script } as const;
+    return parseHeld(await runScript(connection, sent, { signal, patienceMs: ANSWER_WITHIN_MS }));
   }
 }

@@ -92,16 +92,6 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(obstacle()).toBeNull();
   });
 
-  it('do nothing when they arrive cut off, wherever that is', () => {
-    const script = stepScript(planHost(wanted(), observe(wanted())).filter(isScripted), at());
-    for (let share = 1; share < 10; share++) {
-      run(script.slice(0, Math.floor((script.length * share) / 10)));
-      expect(readdirSync(home)).toEqual([]);
-    }
-    run(script.slice(0, script.lastIndexOf('synod_main')));
-    expect(readdirSync(home)).toEqual([]);
-  });
-
   it('tell systemd of a deleted unit although the connection is lost', async () => {
     const unit = '.config/systemd/user/synod-gone.timer';
     put(unit);

@@ -42,14 +42,10 @@ iptables-save 2>/dev/null | sed '/^#/d; s/\\[[0-9:]*\\]//; s/^/iptables /'`;
 }
 
 function captureScript(finds: readonly string[]): string {
-  return `synod_main() {
-LC_ALL=C; export LC_ALL
+  return `LC_ALL=C; export LC_ALL
 {
 ${finds.join('\n')}
 } | sort -u
-printf 'end\\n'
-}
-synod_main
 `;
 }
 
@@ -77,12 +73,8 @@ export const captureHost: ReadingScript<CaptureInput, string[]> = {
   effect: 'reads',
   limits: { maxOutputBytes: 32 << 20 },
   shell: ({ whole, folders }) => captureScript([...(whole === null ? [] : [ownPlaces(whole)]), ...inFolders(folders)]),
-  read: (stdout) => {
-    const lines = stdout.trimEnd().split('\n');
-    if (lines.pop() !== 'end') throw new RangeError('the output from the host is incomplete');
-    // A login shell may print other text first.
-    return lines.filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line));
-  },
+  // A login shell may print other text first.
+  read: (stdout) => stdout.split('\n').filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line)),
 };
 
 function capture(port: HostReader, request: CaptureRequest, input: CaptureInput): Promise<string[]> {

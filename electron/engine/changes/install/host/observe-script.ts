@@ -1,7 +1,6 @@
 /**
  * The script that examines a host for a plan. It changes nothing. It waits for a while if an earlier script is still
- * running, because commands continue after a broken connection. The whole script is one function that is called in
- * the last line. So it does nothing if it arrives incomplete.
+ * running, because commands continue after a broken connection.
  */
 
 import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -96,8 +95,7 @@ export function observeScript(request: ObserveRequest): string {
   const emptied = resources.flatMap((one) => (one.kind === 'noEmptyFolder' ? [one.path] : []));
   const isRemoval = resources.some((one) => one.kind === 'noService');
   const identityOf = (path: string) => known.find((one) => one.path === path);
-  return `synod_main() {
-LC_ALL=C TZ=UTC; export LC_ALL TZ
+  return `LC_ALL=C TZ=UTC; export LC_ALL TZ
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
 ! command -v flock >/dev/null 2>&1 || flock -s -w 20 9
 text() { [ ! -f "$1" ] || [ -L "$1" ] || { printf 'c\\t%s\\t' "$1"; base64 -w 0 < "$1"; echo; }; }
@@ -144,9 +142,7 @@ ${Object.entries(disks)
   .join('\n')}
 ${peerNamesLines(peers)}
 ${mustEnter === undefined ? '' : closedFolderLines(mustEnter)}
-printf 'end\\n'
-}
-synod_main
+exit 0
 `;
 }
 

@@ -1,8 +1,7 @@
 /**
  * Converts a plan's steps into one shell script. It is sent through stdin, so that contents such as keys do not
  * appear in process lists. Each step can be repeated at any time. Files are written to a temporary name, synced and
- * renamed, and their folders are synced, so that they survive a power failure. The whole script is one function that
- * is called in the last line. So it does nothing if it arrives incomplete.
+ * renamed, and their folders are synced, so that they survive a power failure.
  */
 import { BACKUP_FOLDER } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
@@ -67,8 +66,7 @@ export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string 
       ? 'systemctl daemon-reload'
       : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true';
   // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
-  return `synod_main() {
-${head(at.place)}
+  return `${head(at.place)}
 ${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
 ${fenceLines(at.fence)}
 ${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
@@ -82,19 +80,14 @@ trap 'exit 1' HUP PIPE TERM
 ${lines.join('\n')}
 finish
 trap - EXIT
-}
-synod_main
 `;
 }
 
-/** Returns a script of shell lines that waits for other scripts on the host, and does nothing if it arrives incomplete. */
+/** Returns a script of shell lines that waits for other scripts on the host. */
 export function hostScript(lines: readonly string[], at: Pick<ScriptPlace, 'place' | 'fence'>): string {
-  return `synod_main() {
-${head(at.place)}
+  return `${head(at.place)}
 ${fenceLines(at.fence)}
 ${lines.join('\n')}
-}
-synod_main
 `;
 }
 

@@ -54,10 +54,9 @@ const types: Readonly<Record<number, ObservedEntry['type']>> = { 4: 'folder', 8:
 const hex = z.string().regex(/^[0-9a-f]{1,8}$/);
 const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
-/** Throws RangeError if this is not the complete output of `observeScript`. */
+/** Throws if this is not the output of `observeScript`. */
 export function parseObserved(stdout: string, login: string): ObservedHost {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
-  if (!lines.some((fields) => fields[0] === 'end')) throw new RangeError('the output from the host is incomplete');
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const byPath = (key: string) => new Map(of(key).map(([, path = '', value = '']) => [path, value]));
   return {

@@ -39,7 +39,7 @@ export function sh(literals: TemplateStringsArray, ...values: ShellValue[]): She
   return text as ShellCommand;
 }
 
-/** Runs a script from standard input, so that it does not appear in the host's process list. */
+/** Runs a script from standard input, so that it does not appear in the host's process list. Only for `runScript`. */
 export const scriptFromStdin = sh`/bin/sh -s`;
 
 /** Runs `command` without starting another shell if possible, to save time on busy hosts. */
