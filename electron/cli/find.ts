@@ -1,7 +1,7 @@
 /** Finds hosts, clusters and nodes by name or id. Each function throws UsageError, which lists the existing names. */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, type HostView, type NodeView, nameSchema } from '../contract/model.ts';
-import { UsageError } from './context.ts';
+import { note, UsageError } from './context.ts';
 import { parsed } from './options.ts';
 import type { ReadingClient } from './reading-client.ts';
 
@@ -28,9 +28,13 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
   return found;
 }
 
-/** The cluster as it is stored, without waiting for its hosts. */
+/** The cluster as its hosts have it on record, without waiting for observations of its nodes. */
 export async function storedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
-  return findCluster(await client.fleet.get(), nameOrId);
+  const { clusterId, name } = findCluster(await client.fleet.get(), nameOrId);
+  const fleet = await client.fleet.get({ follow: clusterId });
+  if (fleet.fromMemory?.includes(clusterId))
+    note(`No host of ${name} has answered, so its configuration is from this console's memory.`);
+  return findCluster(fleet, clusterId);
 }
 
 export function findNode({ name, nodes }: ClusterView, nameOrId: string): NodeView {

@@ -95,9 +95,9 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   undoRestore: ({ cluster }) => ['To roll back', ['cluster', 'undo-restore', cluster]],
   showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],
-  adoptCluster: ({ host, authority }) => [
+  adoptCluster: ({ host, cluster, authority }) => [
     'To adopt the cluster',
-    ['cluster', 'adopt', '--host', host, ...option('--authority', authority)],
+    ['cluster', 'adopt', '--host', host, ...option('--cluster', cluster), ...option('--authority', authority)],
   ],
   exportKeys: ({ cluster }) => [
     'To export the CA key on the other console',

@@ -23,7 +23,7 @@ const TICK_MS = 500;
  * The fleet after each host with a node has answered or failed. Anything not seen after `PATIENCE_MS` stays unknown.
  */
 export async function observedFleet(client: ReadingClient): Promise<FleetSnapshot> {
-  return await whenHeard(client, silence());
+  return await whenHeard(client, null, silence());
 }
 
 /** Waits only for the hosts of one cluster. `undefined`: the only cluster. Throws UsageError. */
@@ -32,7 +32,7 @@ export async function observedCluster(client: ReadingClient, nameOrId: string | 
   const isIn = (host: HostView, { clusters }: FleetSnapshot): boolean =>
     clusters.some((one) => one.clusterId === clusterId && one.nodes.some((node) => node.hostId === host.hostId));
   const silentHosts = silence();
-  const fleet = await whenHeard(client, (seen) => silentHosts(seen).filter((host) => isIn(host, seen)));
+  const fleet = await whenHeard(client, clusterId, (seen) => silentHosts(seen).filter((host) => isIn(host, seen)));
   return findCluster(fleet, clusterId);
 }
 
@@ -109,11 +109,13 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
   ]);
 }
 
+/** `follow`: the cluster whose record is read first. null: all. */
 async function whenHeard(
   client: ReadingClient,
+  follow: string | null,
   missingIn: (fleet: FleetSnapshot) => readonly HostView[],
 ): Promise<FleetSnapshot> {
-  let latest = await client.fleet.get();
+  let latest: FleetSnapshot = await client.fleet.get({ follow });
   const names = (): string =>
     missingIn(latest)
       .map(({ name }) => name)

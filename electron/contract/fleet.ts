@@ -18,5 +18,11 @@ export type FleetSnapshot = z.infer<typeof fleetSnapshotSchema>;
 export const fleetCalls = {
   /** The result of `get`, now and after each change, at most four times a second. Read it with `wholes`. */
   changes: call.output(eventIterator(changeSchema)),
-  get: call.output(fleetSnapshotSchema),
+  /**
+   * `follow`: the name or id of a cluster whose hosts are asked for a newer record first. null: all clusters.
+   * `fromMemory`: the ids of those of which no host has answered.
+   */
+  get: call
+    .input(z.object({ follow: z.string().nullable() }).optional())
+    .output(fleetSnapshotSchema.extend({ fromMemory: z.array(z.string()).optional() })),
 };

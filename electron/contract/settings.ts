@@ -23,7 +23,7 @@ export const configuredSchema = z.object({
   electionTimeoutMs: z.number().int(),
   settings: clusterSettingsSchema.optional(),
 });
-type Configured = z.infer<typeof configuredSchema>;
+export type Configured = z.infer<typeof configuredSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
 export const settingsChangeSchema = z.strictObject({
@@ -209,15 +209,34 @@ export function describeSettings(settings: ClusterSettings = {}): string {
     .join(', ');
 }
 
-/** The wanted values that wait for an apply, such as "backup every 2m". */
+export type ConfiguredName = 'heartbeatMs' | 'electionTimeoutMs' | SettingName;
+const configuredNames: readonly ConfiguredName[] = [
+  'heartbeatMs',
+  'electionTimeoutMs',
+  ...(Object.keys(settingTexts) as SettingName[]),
+];
+
+export function valuesOf({ heartbeatMs, electionTimeoutMs, settings }: Configured) {
+  return { ...settings, heartbeatMs, electionTimeoutMs };
+}
+
+/** Such as "backup every 2m". */
+export function sayConfigured(
+  name: ConfiguredName,
+  { heartbeatMs, electionTimeoutMs, settings = {} }: Configured,
+): string {
+  if (name === 'heartbeatMs') return `heartbeat ${heartbeatMs} ms`;
+  if (name === 'electionTimeoutMs') return `election timeout ${electionTimeoutMs} ms`;
+  return `${settingTexts[name].label.toLowerCase()} ${settingTexts[name].show(settings)}`;
+}
+
+export function changedNames(before: Configured, after: Configured): ConfiguredName[] {
+  return configuredNames.filter((name) => sayConfigured(name, before) !== sayConfigured(name, after));
+}
+
+/** The wanted values that wait for an apply. */
 export function notAppliedOf(cluster: Configured & { lastApplied?: Configured | undefined }): string[] {
-  const wordsOf = ({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured) => [
-    `heartbeat ${heartbeatMs} ms`,
-    `election timeout ${electionTimeoutMs} ms`,
-    ...Object.values(settingTexts).map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`),
-  ];
-  const applied = wordsOf(cluster.lastApplied ?? cluster);
-  return wordsOf(cluster).filter((one) => !applied.includes(one));
+  return changedNames(cluster.lastApplied ?? cluster, cluster).map((name) => sayConfigured(name, cluster));
 }
 
 function readCount(text: string): number {

@@ -7,6 +7,7 @@ import { actionHandlers } from './changes/actions/action-calls.ts';
 import type { ActionContext } from './changes/actions/actions.ts';
 import { holdLeaders } from './changes/actions/leader-holds.ts';
 import { natureOf } from './changes/actions/registry.ts';
+import { Follower } from './changes/adoption/follower.ts';
 import { alertHandlers } from './changes/alerts/alert-calls.ts';
 import { backupHandlers } from './changes/backup/backup-calls.ts';
 import { Fetched } from './changes/backup/fetched.ts';
@@ -39,8 +40,10 @@ import { markInterrupted } from './changes/runner/progress.ts';
 import { beginChange } from './changes/runner/runner.ts';
 import { storeStops } from './changes/runner/stopped-nodes.ts';
 import { fleetHandlers } from './fleet-calls.ts';
+import { followingCalls } from './following-calls.ts';
 import { ClientWays } from './hosts/registry/client-ways.ts';
 import { hostHandlers } from './hosts/registry/host-calls.ts';
+import type { Prompts } from './hosts/registry/prompts.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { CommandFaults } from './monitoring/faults/command-faults.ts';
 import { FaultLedger } from './monitoring/faults/ledger.ts';
@@ -68,6 +71,7 @@ type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 
 export interface Outside extends Pick<ApplyContext, Given | 'lockSeconds' | 'timeouts'> {
   readonly folder: Pick<StateFolder, 'file'>;
   readonly probes: Pick<PortProbes, 'paths'>;
+  readonly prompts: Pick<Prompts, 'isAsking'>;
 }
 
 /** Creates the parts and their handlers. Nothing is watched before `start`. */
@@ -109,7 +113,9 @@ export function composeControl(outside: Outside) {
     seeds: new Seeds({ store, clustersDir }),
   });
   const health = new HostHealths(shared);
-  const fleet = new LiveFleet({ ...shared, health, probes: outside.probes });
+  const follower = new Follower(shared, () => outside.prompts.isAsking());
+  const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
+  const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
   const formerWatch = new FormerWatch(shared);
   for (const { clusterId } of store.listClusters()) markInterrupted(store, clusterId);
   recallReturningHosts(shared);
@@ -134,41 +140,45 @@ export function composeControl(outside: Outside) {
     closedPathsTo: (...to) => closedPathsTo(shared, ...to),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
+  const following = followingCalls(store, follower);
   const handlers = {
-    fleet: fleetHandlers(fleet),
+    fleet: fleetHandlers({ fleet, store, follower }),
     hosts: {
       ...hostHandlers({
         ...shared,
         conflictOn: (cluster) => conflictOf(operations, { cluster }),
         forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
       }),
-      ...hostChangeHandlers(changing),
+      ...following.router(hostChangeHandlers(changing)),
     },
-    maintenance: maintenanceHandlers(shared),
-    clusters: clusterHandlers(shared),
-    plans: planHandlers(shared),
-    backups: backupHandlers({
-      ...scheduled,
-      fetched,
-      fromDisks: (request, at) => saveSetAside(shared, request, at),
-      restore: (request) => beginRestoreAsNew(shared, request),
-      configure: ({ why, ...order }) => beginChange(shared, backupSettings, { order, why }),
+    ...following.router({
+      maintenance: maintenanceHandlers(shared),
+      clusters: clusterHandlers(shared, follower),
+      plans: planHandlers(shared),
+      backups: backupHandlers({
+        ...scheduled,
+        fetched,
+        fromDisks: (request, at) => saveSetAside(shared, request, at),
+        restore: (request) => beginRestoreAsNew(shared, request),
+        configure: ({ why, ...order }) => beginChange(shared, backupSettings, { order, why }),
+      }),
+      restores: restoreHandlers(shared, new Moments({ ...scheduled, fetched })),
+      recoveries: recoveryHandlers(shared),
+      actions: actionHandlers(actions),
+      alerts: alertHandlers(shared),
     }),
-    restores: restoreHandlers(shared, new Moments({ ...scheduled, fetched })),
-    recoveries: recoveryHandlers(shared),
-    actions: actionHandlers(actions),
     operations: operationHandlers(operations),
     audit: auditHandlers(audit),
-    alerts: alertHandlers(shared),
   };
   /** Connects to the hosts that have nodes. Returns a function that stops watching them. */
   const start = (): (() => void) => {
     fleet.start();
+    follower.start();
     const stopHolding = holdLeaders(shared);
     return () => {
       fleet.stop();
       stopHolding();
     };
   };
-  return { handlers, start, shared, changing, data, faults, fleet, formerWatch, health, fetched, archives };
+  return { handlers, start, shared, changing, data, faults, fleet, follower, formerWatch, health, fetched, archives };
 }

@@ -142,6 +142,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     port,
     agents,
     history,
+    prompts,
     // Only called after all parts exist.
     probes: { paths: (clusterId) => probes.paths(clusterId) },
     resources,
@@ -206,7 +207,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     callers: new Callers({ operations, prompts, fleet }),
     close: async () => {
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
-      const ended = operations.close();
+      const ended = Promise.all([operations.close(), control.follower.close()]);
       stopWatching();
       probes.stop();
       gaps.stop();

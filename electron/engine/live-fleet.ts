@@ -12,7 +12,12 @@ import type { HostHealths } from './monitoring/health/host-health.ts';
 import type { PortProbes } from './monitoring/health/port-probes.ts';
 import type { LiveContext } from './monitoring/live/context.ts';
 import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
-import { isObstacle, type ObservedCluster, type Trends } from './monitoring/status/observed-cluster.ts';
+import {
+  isObstacle,
+  type ObservedCluster,
+  type OtherConsoles,
+  type Trends,
+} from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { failureOf } from './state/failures/failure.ts';
 import { latest } from './state/basics/latest.ts';
@@ -29,6 +34,7 @@ const ENDED_OPERATIONS_SHOWN = 20;
 
 interface LiveFleetOptions extends LiveContext {
   readonly health: HostHealths;
+  readonly otherConsoles: (clusterId: string) => OtherConsoles;
   readonly probes: Pick<PortProbes, 'paths'>;
 }
 
@@ -223,7 +229,10 @@ export class LiveFleet {
     const { store, agents, observations, ledger, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
     const leaving = store.listLeaving(cluster.clusterId);
+    const others = this.#options.otherConsoles(cluster.clusterId);
+    const running = [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId);
     const observed: ObservedCluster = {
+      ...others,
       nowUnixMs: clock(),
       cluster,
       members,
@@ -241,7 +250,7 @@ export class LiveFleet {
       faults: ledger.list(cluster.clusterId),
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
-      runningChange: [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId)?.title,
+      runningChange: (others.runningElsewhere ?? running)?.title,
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
       backupDamageFoundAtUnixMs: cluster.duties?.backups?.store && damageFoundAt(this.#options, cluster.clusterId),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,

@@ -13,6 +13,7 @@ import { unknownState } from './answering.ts';
 import { singleFlight, within } from '../../server/process/bounded.ts';
 import { CallFailedError } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
+import { listRecords } from './cluster-records.ts';
 import { downtimeOf } from './faults.ts';
 import { HostSampler } from './host/host-sampler.ts';
 import { Lifetimes } from './lifetime.ts';
@@ -46,6 +47,7 @@ export class Sampler {
   readonly #host: HostSampler;
   readonly #lifetimes: Lifetimes;
   readonly #listFolders: () => Promise<FoundFolder[]>;
+  readonly #listRecords: () => Promise<Sample['records']>;
   readonly #sweep = singleFlight((folders: readonly NodeFolder[]) =>
     Promise.all(folders.map(sweepPacketFaults)).catch((error) =>
       this.#options.log(`the rules of an ended fault could not be removed: ${String(error)}`),
@@ -61,6 +63,8 @@ export class Sampler {
     this.#host = new HostSampler(options.log);
     this.#lifetimes = new Lifetimes(options.place);
     this.#listFolders = singleFlight(() => listNodeFolders(options.place));
+    // A console reads the records itself while they are unknown, and reports the error.
+    this.#listRecords = singleFlight(() => listRecords(options.place).catch(() => undefined));
   }
 
   /** Runs until aborted. */
@@ -89,12 +93,13 @@ export class Sampler {
     const capturedAtUnixMs = Date.now();
     const usable = this.#folders.flatMap(({ folder }) => (folder ? [folder] : []));
     void this.#sweep(usable);
-    const [host, nodes] = await Promise.all([
+    const [host, nodes, records] = await Promise.all([
       this.#host.sample(usable),
       Promise.all(this.#folders.map((found) => this.#sampleNode(found))),
+      within(this.#listRecords(), limitMs.diskInSample, undefined),
       ...usable.map((folder) => this.#pushEvents(folder)),
     ]);
-    const sample = { capturedAtUnixMs, host, nodes };
+    const sample = { capturedAtUnixMs, host, nodes, ...(records && { records }) };
     if (this.#options.outbox.offer({ kind: 'sample', sample, ...(takeSlowWait() && { waitsForSlowWork: true }) }))
       this.#host.given(host);
   }

@@ -26,7 +26,7 @@ import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 export const adoptCommands = [
   command('cluster adopt', {
     about:
-      'start managing a Synod cluster that was created from another computer; run it again to load later configuration changes',
+      'start managing a Synod cluster that was created from another computer; run it again to trust a new host or CA of the cluster',
     options: {
       '--host <host>': { ...repeated("a host that runs one of the cluster's nodes"), isRequired: true },
       '--authority <SHA256:…>': 'fail unless the cluster CA has this fingerprint, which "cluster export-keys" prints',
@@ -45,10 +45,7 @@ export const adoptCommands = [
       const { digest, newHosts } = found;
       const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
       printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} was adopted.`]);
-      for (const { name } of newHosts)
-        note(
-          `${name} was added. Trust its host key (synod host trust ${name}), then run adopt again to get its certificates.`,
-        );
+      for (const { name } of newHosts) note(`${name} was added. Trust its host key: synod host trust ${name}`);
     },
   }),
   command('cluster export-keys <cluster>', {

@@ -90,7 +90,7 @@ async function nameOf(client: EngineClient, text: string | undefined): Promise<s
 /** Throws UsageError if the cluster exists, and is not as the options describe it. */
 async function findDescribed(client: EngineClient, name: string, given: ClusterOptions) {
   refuseIgnoredCas(client, given);
-  const fleet = await client.fleet.get();
+  const fleet = await client.fleet.get({ follow: name });
   const existing = fleet.clusters.find((one) => one.name === name);
   if (existing !== undefined) {
     refuseDifferences(fleet, existing, given);

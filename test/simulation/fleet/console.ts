@@ -133,6 +133,7 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     privileges: new Privileges({ ...asking, hosts: { get: (id) => hosts.get(id), connection: noSsh } }),
     agents: new Agents({ open, log, clock }),
     history: new Unrecorded(),
+    prompts: asking.prompts,
     probes: { paths: () => [] },
     resources: resourcesIn(world.folder, release),
     lockSeconds: LOCK_SECONDS,

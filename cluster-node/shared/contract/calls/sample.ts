@@ -274,5 +274,7 @@ export const sampleSchema = z.object({
       hostFaults: nodeSampleSchema.shape.faults.default([]),
     }),
   ),
+  /** The clusters that have a record in this place, with its SHA-256. Missing: unknown. */
+  records: z.array(z.object({ clusterId: z.string(), digest: z.string(), isLocked: z.boolean() })).optional(),
 });
 export type Sample = z.infer<typeof sampleSchema>;

@@ -1,20 +1,35 @@
 /** Stores the keys of an adopted cluster in this console's state folder. */
+import { X509Certificate } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { attempt } from '../../state/basics/attempt.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import { loadPair } from '../../state/certificates/key-files.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import type { FoundNode } from './found-on-host.ts';
 
-/** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. */
-export async function keepNodeKeys(dir: string, nodes: readonly FoundNode[]): Promise<void> {
+/** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: unless this console has issued later ones. */
+export async function keepNodeKeys(
+  dir: string,
+  nodes: readonly FoundNode[],
+  { keepsNewer = false } = {},
+): Promise<void> {
   for (const { nodeId, tls } of nodes)
     for (const leaf of ['peer', 'client']) {
       const [certificate, key] = [tls.get(`${leaf}.pem`), tls.get(`${leaf}.key`)];
       if (certificate === undefined || key === undefined) continue;
+      const own = await loadPair([dir], `${nodeId}-${leaf}`);
+      if (own?.certificate === certificate || (keepsNewer && own && issuedAt(own.certificate) > issuedAt(certificate)))
+        continue;
       await writeDurably(join(dir, `${nodeId}-${leaf}.key`), key);
       await writeDurably(join(dir, `${nodeId}-${leaf}.pem`), certificate);
     }
+}
+
+/** 0 for a damaged certificate. */
+function issuedAt(certificate: string): number {
+  return attempt(() => new X509Certificate(certificate).validFromDate.getTime()) ?? 0;
 }
 
 /**

@@ -9,8 +9,8 @@ import { certificatesIn } from '../../state/certificates/certificates.ts';
 import { fingerprintOf } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
-import { type ClusterRecord, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
-import { isSuperseded, orElse, wayToNewAuthority } from '../record/judge.ts';
+import { type ClusterRecord, NewerFormatError, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
+import { isSuperseded, newerFormat, orElse, wayToNewAuthority } from '../record/judge.ts';
 import type { FoundNode, FoundOnHost } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
@@ -121,6 +121,8 @@ function certificatesOf(node: FoundNode, clusterId: string): string[] {
 
 export interface NewestRecord {
   readonly signed: SignedRecord;
+  /** Name of a host that has it. */
+  readonly host: string;
   /** One sentence for each host with a different record. */
   readonly differences: readonly string[];
   /** Digests of the other records with its number. */
@@ -129,7 +131,7 @@ export interface NewestRecord {
 
 /**
  * The record with the highest number that is not superseded. If several have that number, the most frequent one. Throws
- * FailureError `recordNotOurs`.
+ * FailureError `recordNotOurs`, and `behind` for a later release's.
  */
 export function newestRecord(
   found: readonly FoundOnHost[],
@@ -145,6 +147,7 @@ export function newestRecord(
     try {
       valid.push({ host: host.name, signed: verifyRecord(text, authorities) });
     } catch (error) {
+      if (error instanceof NewerFormatError) throw newerFormat(host.name, nameIn(text) ?? clusterId, error);
       way ??= wayToNewAuthority(host.name, text, authorities);
       bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
     }
@@ -154,7 +157,10 @@ export function newestRecord(
     ({ signed }) => !valid.some((other) => isSuperseded(signed, other.signed.record.cluster)),
   );
   const [best] = current.toSorted(
-    (a, b) => b.signed.record.sequence - a.signed.record.sequence || votes(b.signed) - votes(a.signed),
+    (a, b) =>
+      b.signed.record.sequence - a.signed.record.sequence ||
+      votes(b.signed) - votes(a.signed) ||
+      a.signed.digest.localeCompare(b.signed.digest),
   );
   if (best === undefined)
     throw new FailureError({
@@ -173,7 +179,7 @@ export function newestRecord(
   const rivals = valid.flatMap(({ signed: { digest, record } }) =>
     record.sequence === sequence && digest !== best.signed.digest ? digest : [],
   );
-  return { signed: best.signed, differences: [...bad, ...others], rivals };
+  return { ...best, differences: [...bad, ...others], rivals };
 }
 
 /** Differences between the record and what was found on the hosts. */

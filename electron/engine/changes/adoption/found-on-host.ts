@@ -4,7 +4,12 @@
  * which is never logged.
  */
 import { type DutiesFile, dutiesIn } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  type HostPlace,
+  hostPlace,
+  nodeLayout,
+  type PlaceName,
+} from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
@@ -47,11 +52,18 @@ export const findClusters: ReadingScript<
   read: parseFound,
 };
 
-/** Searches both places. Omits a place without files of Synod. Throws SshError, FailureError. */
+export interface HostSearch {
+  readonly withKeys: boolean;
+  readonly signal: AbortSignal;
+  /** Missing: both places. */
+  readonly place?: PlaceName;
+}
+
+/** Omits a place without files of Synod. Throws SshError, FailureError. */
 export async function findOnHost(
   { port }: ClusterContext,
   host: StoredHost,
-  { withKeys, signal }: { withKeys: boolean; signal: AbortSignal },
+  { withKeys, signal, place: only }: HostSearch,
 ) {
   const { hostId } = host;
   const facts = host.facts ?? (await port.gather(hostId, signal)).facts;
@@ -61,7 +73,8 @@ export async function findOnHost(
     const one = { host, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
     if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
   };
-  await look(hostPlace('home', facts.home));
+  await look(hostPlace(only ?? 'home', facts.home));
+  if (only !== undefined) return found;
   const system = hostPlace('system');
   if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await look(system);
   return found;

@@ -95,7 +95,10 @@ it.for([
     const left = new FailureError({ kind: 'hostsLeft', message: 'db3 does not respond.', nextStep: 'Bring it back.' });
     const facts = factsOf([step('Move db1', () => Promise.reject(left)), step('Later', async () => 'Done.')]);
 
-    const { operationId } = await apply(facts, { ...context, store: { getCluster: () => ({ lifecycle }) } });
+    const { operationId } = await apply(facts, {
+      ...context,
+      store: { listClusters: () => [], getCluster: () => ({ lifecycle }) },
+    });
 
     expect(await operations.settled(operationId)).toMatchObject({ ...end, steps: [{}, { state: 'succeeded' }] });
   },
@@ -117,7 +120,10 @@ it.for([
       { title: 'First', begin: async () => [operations.begin({ kind: 'membersChange', title: 'First' }, fail)] },
       { title: 'Next', ...(isDuty && { isDuty }), begin: async () => ((hasRun = true), []) },
     ]);
-    const store = { listHosts: () => ['reachable', 'away'].map((name) => ({ name, hostId: name })) };
+    const store = {
+      listClusters: () => [],
+      listHosts: () => ['reachable', 'away'].map((name) => ({ name, hostId: name })),
+    };
     const hosts = { isReachable: (hostId: string) => hostId === 'reachable' };
 
     const { failure } = await operations.settled((await apply(facts, { ...context, store, hosts })).operationId);

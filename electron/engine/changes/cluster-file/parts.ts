@@ -18,6 +18,7 @@ export interface FileParts extends HostChangeParts {
     hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
     cas: Pick<Contract['cas'], 'list' | 'ofCluster' | 'preview'>;
     clusters: Pick<Contract['clusters'], 'plan'>;
+    fleet: Pick<Contract['fleet'], 'get'>;
   }>;
   readonly world: ConfigWorld;
 }

@@ -31,6 +31,7 @@ export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'
 /** Previews the change of each step. Throws FailureError `badClusterFile`. */
 export async function observeFile(parts: FileReader, given: GivenFile): Promise<FileFacts> {
   const read = readClusterFile(given.text, given.source);
+  await parts.calls.fleet.get({ follow: read.file.name });
   const hosts = await hostsOf(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
   const file = withPresentRecording(read, cluster);

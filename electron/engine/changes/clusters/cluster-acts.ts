@@ -2,8 +2,10 @@
 import type { ConfigureRequest } from '../../../contract/clusters.ts';
 import { changedSettings, describeSettings } from '../../../contract/settings.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 import { objections } from '../../state/failures/pure/advice.ts';
-import { endpointOf, reconfigured, type StoredCluster } from '../../state/store/records.ts';
+import { reconfigured } from '../../state/store/pending-settings.ts';
+import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { unsignableNames } from '../install/cluster/planned-cas.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { refusedBy } from '../runner/admission.ts';
@@ -11,7 +13,7 @@ import { refuseBeside, refuseConflict } from '../runner/conflicts.ts';
 
 /**
  * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
- * `refused`, `busy`, `unfinishedChange`, `notFound`.
+ * `refused`, `behind`, `busy`, `unfinishedChange`, `notFound`.
  */
 export async function configure(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
   const { store, audit, operations, nodes } = parts;
@@ -22,7 +24,9 @@ export async function configure(parts: ClusterContext, wanted: ConfigureRequest,
   const put = () => {
     const cluster = store.cluster(clusterId);
     refuseConflict(operations, { cluster, askedBy });
-    refuseBeside(orderInTheWay(nodes.status(clusterId), 'clusterCreate'));
+    const status = nodes.status(clusterId);
+    if (status.behind) throw new FailureError(status.behind);
+    refuseBeside(orderInTheWay(status, 'clusterCreate'));
     const settings = changedSettings(cluster.settings, change);
     const changed = reconfigured(cluster, { heartbeatMs, electionTimeoutMs, settings });
     store.putCluster(changed);

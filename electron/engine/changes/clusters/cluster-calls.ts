@@ -6,6 +6,7 @@ import type { Operation } from '../../../contract/model.ts';
 import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { lookToAdopt } from '../adoption/adoption.ts';
+import type { Follower } from '../adoption/follower.ts';
 import { adoptCluster, exportKeys, importKeys, noteKeysSaved } from '../adoption/sharing.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import { rotation } from '../certificates/rotation.ts';
@@ -22,7 +23,7 @@ import { apply, previewApply } from './provisioning.ts';
 
 const os = implement(clusterCalls);
 
-export function clusterHandlers(parts: ProvisioningParts) {
+export function clusterHandlers(parts: ProvisioningParts, follower: Follower) {
   return os.router({
     plan: os.plan.handler(({ input }) =>
       'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : previewCreation(parts, input),
@@ -40,7 +41,11 @@ export function clusterHandlers(parts: ProvisioningParts) {
     access: os.access.handler(({ input }) => access(parts, input)),
     shared: os.shared.handler(({ input }) => viewSharedRecord(parts, parts.store.cluster(input.clusterId))),
     lookToAdopt: os.lookToAdopt.handler(({ input }) => lookToAdopt(parts, input)),
-    adopt: os.adopt.handler(({ input }) => adoptCluster(parts, input)),
+    adopt: os.adopt.handler(async ({ input }) => {
+      const adoption = await adoptCluster(parts, input);
+      await follower.follow(adoption.clusterId, { isForced: true });
+      return adoption;
+    }),
     exportKeys: os.exportKeys.handler(({ input }) => exportKeys(parts, input)),
     noteKeysSaved: os.noteKeysSaved.handler(({ input }) => noteKeysSaved(parts, input)),
     importKeys: os.importKeys.handler(({ input }) => importKeys(parts, input)),

@@ -9,7 +9,7 @@ import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { recallLeft } from '../members/returned-host.ts';
 import { Claim } from '../record/claim.ts';
-import { keepKnownRecord } from '../record/known-records.ts';
+import { keepKnownRecord } from '../../state/store/known-records.ts';
 import { OperationLock } from '../record/operation-lock.ts';
 import { refuseWhileHeld } from '../record/shared-record.ts';
 import type { Outcome } from '../runner/change.ts';

@@ -177,7 +177,12 @@ describe('a destruction', () => {
     async ([place, own, timer, programs]) => {
       const { member, host } = nodes[1]!;
       const former = { ...member, isLeaving: true, dataFolder: '/srv' };
-      const store = { cluster: () => ({ ...orders, place }), listNodes: () => [former] };
+      const store = {
+        cluster: () => ({ ...orders, place }),
+        listNodes: () => [former],
+        listClusters: () => [],
+        getCluster: () => null,
+      };
       const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterWork['parts'];
       const lines = [
         `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),

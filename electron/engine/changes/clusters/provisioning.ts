@@ -8,7 +8,7 @@ import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { objections } from '../../state/failures/pure/advice.ts';
+import { failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { setLifecycle } from '../generations/phases.ts';
@@ -208,12 +208,14 @@ export async function previewApply(
 ): Promise<ClusterPlan> {
   // A console that is behind would plan to undo the changes of another one.
   const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
-  const refusal = behind ?? orderInTheWay(parts.nodes.status(cluster.clusterId), 'clusterCreate');
+  const status = parts.nodes.status(cluster.clusterId);
+  const outdated = status.behind ? failureAsAdvice(status.behind) : behind;
+  if (outdated !== null) return refusedPlan({ ...plan, refusals: [], warnings: [], remedies: [] }, [outdated]);
+  const refusal = orderInTheWay(status, 'clusterCreate');
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
   const agreed = findPlan(parts, cluster.name, plan.hash);
   const runs = runsOf(planApply({ agreed }, observeStored(parts, cluster.clusterId)));
-  const status = parts.nodes.status(cluster.clusterId);
   const { working, voters, quorumSize } = status;
   // Above the quota, a restart may be the only repair. Otherwise it waits for the other nodes.
   const stopsWrites =

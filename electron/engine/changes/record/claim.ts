@@ -18,14 +18,16 @@ import {
   claimedSequence,
   claimsStamps,
   digestOf,
+  nodesOf,
   type RecordedOperation,
   recordOf,
   signRecord,
 } from './cluster-record.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import { keepKnownRecord, knownRecord } from './known-records.ts';
+import { keepKnownRecord, knownRecord } from '../../state/store/known-records.ts';
 import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
 import { OperationLock } from './operation-lock.ts';
+import { progressOf } from './progress.ts';
 
 /** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
 const RECORDS_PER_GENERATION = 1_000_000;
@@ -219,14 +221,23 @@ export class Claim implements Lock {
     const members = this.#hosts();
     if (pair === null || cluster === null || members.length === 0) return 0;
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
-    const sequence = Math.max(knownRecord(store, clusterId)?.sequence ?? 0, first, this.#leastSequence) + 1;
+    const known = knownRecord(store, clusterId);
+    const sequence = Math.max(known?.sequence ?? 0, first, this.#leastSequence) + 1;
     const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
     const lastOperation = this.#operation(result, outcome);
     const hasStamps = this.#hasStamps;
-    const record = recordOf({ cluster: { ...cluster, order }, members, issuer, sequence, lastOperation, hasStamps });
+    const at = result === 'succeeded' ? 'success' : this.#state === 'taken' ? 'beginning' : 'work';
+    const progress = progressOf(this.#parts, cluster, { ...this.#request, at });
+    const parts = { cluster: { ...cluster, order }, members, issuer, sequence, lastOperation, progress, hasStamps };
+    const record = recordOf(parts);
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.
-    keepKnownRecord(store, clusterId, { sequence, digest: digestOf(text) });
+    keepKnownRecord(store, clusterId, {
+      sequence,
+      digest: digestOf(text),
+      nodes: nodesOf(record),
+      unread: known?.unread,
+    });
     const change = { kind: 'write', text, sequence } as const;
     const ask = { what: 'write the record', change, holder: holderOf(store), token: this.#lock.token, signal };
     const answers = await Promise.allSettled(

@@ -7,6 +7,7 @@
  */
 import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import { newClusterSettings } from '../../../contract/settings.ts';
@@ -19,6 +20,7 @@ import {
   type StoredMember,
   storedClusterSchema,
   storedMemberSchema,
+  unfinishedChangeSchema,
 } from '../../state/store/records.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 
@@ -41,6 +43,20 @@ export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
 /** How the writing console reaches the host. Does not contain its login. */
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 
+/** What the writing console knows beside the desired state. 0.5.0 and earlier releases ignore it, and write none. */
+const progressSchema = z.object({
+  lifecycle: storedClusterSchema.shape.lifecycle,
+  /** Without their finished steps, because the record is not written after each step. */
+  unfinished: z.array(
+    unfinishedChangeSchema.pick({ kind: true, title: true, order: true, skipsDone: true, atUnixMs: true }),
+  ),
+  /** Ids of the nodes that the last replacement of certificates left out. */
+  leftOut: z.array(z.string()),
+  /** `digestOfDuties` of the duties that the nodes should have. */
+  duties: z.string().optional(),
+});
+export type RecordedProgress = z.infer<typeof progressSchema>;
+
 export const clusterRecordSchema = z.object({
   /**
    * 2: it has fields that earlier releases would drop when they write it again. They refuse it instead.
@@ -55,6 +71,7 @@ export const clusterRecordSchema = z.object({
     beforeDestroy: true,
     wasProvisioned: true,
     duties: true,
+    pendingSettings: true,
   }),
   /** Without host ids, because each console has its own. */
   members: z
@@ -63,6 +80,7 @@ export const clusterRecordSchema = z.object({
   /** The chain of the intermediate that signs for the nodes, as PEM. */
   issuer: z.array(z.string()).optional(),
   lastOperation: recordedOperationSchema,
+  progress: progressSchema.optional(),
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
@@ -76,6 +94,7 @@ const signatureSchema = z.object({
 const signedSchema = z.object({ signature: signatureSchema });
 const stampedSchema = z.object({ formatVersion: z.literal(3) });
 const numberedSchema = clusterRecordSchema.pick({ sequence: true });
+const releasedSchema = z.object({ cluster: z.object({ releaseVersion: z.string() }) });
 const objectSchema = z.record(z.string(), z.unknown());
 
 export interface RecordParts {
@@ -84,19 +103,19 @@ export interface RecordParts {
   readonly issuer?: readonly string[] | undefined;
   readonly sequence: number;
   readonly lastOperation: RecordedOperation;
+  readonly progress?: RecordedProgress;
   /** An earlier record said that changes are recorded. The nodes keep those stamps after the setting is turned off. */
   readonly hasStamps: boolean;
 }
 
-export function recordOf({ cluster, members, issuer, sequence, lastOperation, hasStamps }: RecordParts): ClusterRecord {
+export function recordOf({ cluster, members, issuer, hasStamps, ...rest }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
     formatVersion: hasStamps || cluster.settings?.recordChanges ? 3 : hasLaterFields({ cluster, members }) ? 2 : 1,
-    sequence,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
     ...(issuer && { issuer }),
-    lastOperation,
+    ...rest,
   });
 }
 
@@ -131,6 +150,17 @@ export interface SignedRecord {
   readonly authority: string;
 }
 
+/** The record has a valid signature, but a later release wrote it. */
+export class NewerFormatError extends RangeError {
+  /** The release that the record names for the nodes. null: unreadable. */
+  readonly releaseVersion: string | null;
+
+  constructor(releaseVersion: string | null) {
+    super('it was written by a version of Synod that this console does not support');
+    this.releaseVersion = releaseVersion;
+  }
+}
+
 /** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
 export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
   const fields = jsonAs(objectSchema, text);
@@ -150,7 +180,8 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   );
   if (!isTrue) throw new RangeError('its signature does not match its content');
   const record = clusterRecordSchema.safeParse(signed);
-  if (!record.success) throw new RangeError('it was written by a version of Synod that this console does not support');
+  if (!record.success)
+    throw new NewerFormatError(releasedSchema.safeParse(signed).data?.cluster.releaseVersion ?? null);
   return { record: record.data, digest: digestOf(text), authority };
 }
 
@@ -171,6 +202,16 @@ export function claimedAuthority(text: string): string | null {
 
 export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
+}
+
+/** Covers no secrets, because a digest would let them be guessed. */
+export function digestOfDuties(duties: Duties): string {
+  return digestOf(canonicalJson(duties));
+}
+
+/** For `KnownRecord.nodes`. */
+export function nodesOf({ members }: ClusterRecord) {
+  return Object.fromEntries(members.map(({ nodeId, host }) => [nodeId, { labels: host.labels }]));
 }
 
 function signedBytes(record: object): Buffer {

@@ -138,7 +138,7 @@ describe('what hosts show to a console', () => {
         kind: 'behind',
         host: 'db2',
         message: expect.stringContaining('"Restart orders" by else@where'),
-        remedies: [{ kind: 'adoptCluster', host: 'db2' }],
+        nextStep: expect.stringContaining('Run this again'),
       });
     expect(refusal([on('db1', known)], judging(null))).toMatchObject({ kind: 'behind' });
     expect(refusal([on('db1', signRecord(record(9), other))], judging(known))).toMatchObject({

@@ -5,8 +5,15 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
-import { claimedAuthority, claimedSequence, digestOf, type SignedRecord, verifyRecord } from './cluster-record.ts';
-import type { KnownRecord } from './known-records.ts';
+import {
+  claimedAuthority,
+  claimedSequence,
+  digestOf,
+  NewerFormatError,
+  type SignedRecord,
+  verifyRecord,
+} from './cluster-record.ts';
+import type { KnownRecord } from '../../state/store/known-records.ts';
 
 export interface SeenOn {
   readonly host: string;
@@ -38,9 +45,14 @@ export function refuseOthersRecords(seen: readonly SeenOn[], judging: Judging): 
     // This console's own record may be signed by an authority that it has abandoned since.
     if (digestOf(kept.recordText) === known?.digest) continue;
     const found = verified(host, kept.recordText, judging);
-    if (known?.rivals?.includes(found.digest) || isSuperseded(found, judging.cluster)) continue;
-    if (found.record.sequence >= (known?.sequence ?? 0)) throw behind(host, found, judging);
+    if (isAhead(found, judging)) throw behind(host, found, judging);
   }
+}
+
+/** True for a record that this console has not seen, and that is not older than its own. */
+export function isAhead(found: SignedRecord, { known, cluster }: Judging): boolean {
+  if (found.digest === known?.digest || known?.rivals?.includes(found.digest)) return false;
+  return !isSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
 }
 
 /** True if a later generation has served. A console that has abandoned a recovery of its own may still have a higher number. */
@@ -83,19 +95,34 @@ function verified(host: string, text: string, { cluster, authorities }: Judging)
   try {
     return verifyRecord(text, authorities);
   } catch (cause) {
+    if (cause instanceof NewerFormatError) throw newerFormat(host, cluster.name, cause);
+    const way = wayToNewAuthority(host, text, authorities);
     throw new FailureError(
       {
         kind: 'recordNotOurs',
         host,
-        message: `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}. Nothing was changed.`,
-        ...orElse(
-          wayToNewAuthority(host, text, authorities),
-          `find out who changed ${path} there, remove it, and run this again.`,
-        ),
+        message:
+          way === null
+            ? `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`
+            : `This console is behind, or the record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}.`,
+        ...orElse(way, `find out who changed ${path} there, and remove it.`),
       },
       { cause },
     );
   }
+}
+
+export function newerFormat(host: string, cluster: string, cause: NewerFormatError): FailureError {
+  const release = cause.releaseVersion === null ? '' : ` Its nodes run ${cause.releaseVersion}.`;
+  return new FailureError(
+    {
+      kind: 'behind',
+      host,
+      message: `This console is behind: a later release of Synod wrote the record of ${cluster} on ${host}, in a format that this release cannot read.${release}`,
+      nextStep: 'Upgrade Synod on this computer. It then reads the record by itself.',
+    },
+    { cause },
+  );
 }
 
 function behind(host: string, { record }: SignedRecord, { cluster, known }: Judging): FailureError {
@@ -104,8 +131,7 @@ function behind(host: string, { record }: SignedRecord, { cluster, known }: Judg
     kind: 'behind',
     host,
     message: `Another console changed ${cluster.name} in the meantime: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
-    nextStep: 'Adopt the cluster again to get the current record from its hosts. Then run this again.',
-    remedies: [{ kind: 'adoptCluster', host }],
+    nextStep: 'Run this again. It then starts from that change.',
   });
 }
 

@@ -7,7 +7,7 @@ import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { type HostAnswer, type MemberHost, readHost } from './ask-host.ts';
 import { isSettled, type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import { knownRecord } from './known-records.ts';
+import { knownRecord } from '../../state/store/known-records.ts';
 
 export interface Asking {
   readonly signal: AbortSignal;

@@ -17,7 +17,7 @@ export function recordView({ seen, hosts, unreached }: SeenRecords, judging: Jud
   };
 }
 
-function whyBehind(seen: readonly SeenOn[], judging: Judging): Failure | null {
+export function whyBehind(seen: readonly SeenOn[], judging: Judging): Failure | null {
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return null;
   try {

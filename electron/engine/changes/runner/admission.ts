@@ -5,11 +5,13 @@ import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { failureAsAdvice, objections, textOf } from '../../state/failures/pure/advice.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
+import { watchKnownRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type Accepted, type AnyOutline, type Change, type Looking, type RunnerContext, type Step } from './change.ts';
 import { busy, conflictOf, isConflict, sayRunning, unfinishedChange } from './conflicts.ts';
 import { consentOf, refuseOutdated } from './consent.ts';
 import { withoutDoneSteps } from './progress.ts';
+import { takesLock } from './run-steps.ts';
 
 export interface Request<Order> extends Accepted {
   readonly order: Order;
@@ -34,24 +36,28 @@ export async function planChange<Order, Facts, Context extends RunnerContext, Cl
   return { facts: facts as Facts, plan: withConflicts(parts, plan, job) };
 }
 
-/** Observes again if a conflicting operation has ended meanwhile, since the facts may be from before. */
+/** Observes again if a conflicting operation has ended or a newer record was taken meanwhile, since the facts may be from before. */
 export async function observeAndPlan(parts: Looking<RunnerContext>, { change, request }: Job) {
   for (;;) {
     const seen = new Map<string, RunningOperation>();
     const noteRunning = () => parts.operations.running().map((one) => seen.set(one.operationId, one));
     noteRunning();
+    const hasNewerRecord = watchKnownRecords(parts.store);
     const stop = parts.operations.onChange(({ operationId }) => seen.has(operationId) || noteRunning());
     const facts = await (async () => change.observe(parts, request.order))().finally(stop);
     const plan = withoutDoneSteps(parts, change.plan(request.order, facts));
     for (const { operationId } of parts.operations.running()) seen.delete(operationId);
-    if (![...seen.values()].some((other) => isConflict({ ...plan, askedBy: request.askedBy }, other)))
-      return { facts, plan };
+    const hasEnded = [...seen.values()].some((other) => isConflict({ ...plan, askedBy: request.askedBy }, other));
+    if (!hasEnded && !hasNewerRecord(plan.cluster?.clusterId ?? null)) return { facts, plan };
   }
 }
 
-/** Adds the running operation and the unfinished change that are in the plan's way to its refusals. */
+/** Adds what is in the plan's way to its refusals: a running operation, an unfinished change, a record that this console cannot take. */
 export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, { change, request }: Job): AnyOutline {
   const { cluster, refusals = [] } = plan;
+  const behind = behindFor(parts, plan);
+  // The other refusals may be about members that the cluster no longer has.
+  if (behind !== null) return { ...plan, refusals: [behind] };
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
   // A change that still runs is stored like an unfinished one.
   const isJudged = running || plan.unfinished || cluster === null || !parts.store.getCluster(cluster.clusterId);
@@ -60,6 +66,14 @@ export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, {
     ? [running && sayRunning(running), unfinished]
     : [running && busy(running, cluster), unfinished && unfinishedChange(unfinished)];
   return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
+}
+
+/** Emergency commands take no lock, and a recovery judges only the hosts that it keeps. */
+function behindFor({ store, nodes }: Looking<RunnerContext>, { cluster, lock }: AnyOutline): FailureError | null {
+  if (cluster === null || typeof lock !== 'string' || !takesLock(lock) || !store.getCluster(cluster.clusterId))
+    return null;
+  const { behind } = nodes.status(cluster.clusterId);
+  return behind ? new FailureError(behind) : null;
 }
 
 type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings'> & { readonly steps: readonly Step<never>[] };

@@ -186,6 +186,8 @@ export interface ClaimRequest {
   readonly needs: LockNeeds;
   /** Its success finishes the cluster's stored order. */
   readonly endsOrder?: boolean;
+  /** What the runner stores until it has succeeded. Missing: nothing. */
+  readonly change?: Pick<UnfinishedChange, 'kind' | 'title' | 'order' | 'skipsDone'> | undefined;
 }
 
 /** The operation lock and the record on a cluster's hosts. `record/claim.ts` implements this. */

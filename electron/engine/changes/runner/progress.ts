@@ -70,7 +70,14 @@ export function trackProgress({ parts: { store, clock }, consent: given }: AnyWo
   return { begin: put, note, fail };
 }
 
-/** A cluster has one change of each kind, and one new node for each host. null: the change is no longer unfinished. */
+type NamedChange = Pick<UnfinishedChange, 'kind' | 'order'>;
+
+/** A cluster has one change of each kind, and one new node for each host. */
+export function isSameChange(stored: NamedChange, { kind, order }: NamedChange): boolean {
+  return (stored.kind ?? kind) === kind && stored.order?.host === order?.host;
+}
+
+/** null: the change is no longer unfinished. */
 function putChange(
   store: FleetStore,
   { kind, cluster, resume }: Pick<AnyOutline, 'kind' | 'cluster' | 'resume'>,
@@ -78,9 +85,7 @@ function putChange(
 ): void {
   const key = resume && (resume.key ?? cluster?.clusterId);
   if (key === undefined) return;
-  const others = store
-    .listUnfinishedChanges(key)
-    .filter((one) => (one.kind ?? kind) !== kind || one.order?.host !== resume?.order?.host);
+  const others = store.listUnfinishedChanges(key).filter((one) => !isSameChange(one, { kind, order: resume?.order }));
   store.putUnfinishedChanges(key, change ? [change, ...others] : others);
 }
 

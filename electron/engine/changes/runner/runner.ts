@@ -5,6 +5,7 @@
 import type { Operation } from '../../../contract/model.ts';
 import { failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import { watchKnownRecords } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { admit, type Job, jobOf, observeAndPlan, type Request, withConflicts } from './admission.ts';
 import {
@@ -30,7 +31,10 @@ export async function beginChange<Order, Facts, Context extends RunnerContext, C
   request: Request<Order>,
 ): Promise<Operation> {
   const job = jobOf(change, request);
-  const plan = await (job.change.planLater?.outline(parts, request.order) ?? planOf(parts, job));
+  const { planLater } = job.change;
+  const hasNewerRecord = planLater && watchKnownRecords(parts.store);
+  const plan = await (planLater?.outline(parts, request.order) ?? planOf(parts, job));
+  if (plan.cluster && hasNewerRecord?.(plan.cluster.clusterId)) return beginChange(parts, change, request);
   const consent = admit(parts, withConflicts(parts, plan, job), request);
   const { kind, title, cluster, nodeId = null, touches } = plan;
   const partOf = request.outer && request.askedBy;
@@ -79,15 +83,17 @@ function underLock(
   job: Job,
   admitted: AnyOutline,
 ) {
-  const { cluster, lock, unfinished } = admitted;
+  const { cluster, lock, unfinished, resume } = admitted;
   const { operationId } = run;
   const { why = null, outer } = job.request;
   const { name, planLater } = job.change;
   const { kind, title, plan: hash = null } = { ...admitted, ...admitted.audit };
   return parts.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
     const needs = lock === 'byStep' || !takesLock(lock) ? 'majority' : lock;
+    const { order, skipsDone = false } = resume ?? {};
+    const change = resume && { kind: admitted.kind, title: admitted.title, order, skipsDone };
     const claim: Lock & { shared?: OuterLock } = cluster
-      ? parts.newClaim({ cluster, kind, title, needs, endsOrder: unfinished === 'ends' }, { run, log, outer })
+      ? parts.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
       : lockForParts(parts.newLock(title, { run, log }), run);
     const asPart = { askedBy: operationId, outer: claim.shared, why };
     const work = { parts, cluster, claim, run: claim.run, log, consent, asPart };

@@ -57,6 +57,10 @@ export class Prompts {
     return await answer.promise.finally(() => clearTimeout(timer));
   }
 
+  isAsking(): boolean {
+    return this.#open.size > 0;
+  }
+
   /** Returns false if the prompt is not open. `answer` null: the person declines. */
   answer(promptId: string, answer: PromptAnswer | null): boolean {
     const open = this.#open.get(promptId);

@@ -102,7 +102,15 @@ export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'addr
 /** What the open incidents know that one moment does not show. */
 export type Trends = Required<Pick<Evidence, 'slowCommits' | 'recurring'>>;
 
-export interface ObservedCluster {
+/** What the hosts show of the work of other consoles. */
+export interface OtherConsoles {
+  /** Why this console cannot take the record on the hosts. */
+  readonly behind?: Failure | undefined;
+  /** The operation for which another console holds the lock. */
+  readonly runningElsewhere?: { readonly title: string; readonly who: string } | undefined;
+}
+
+export interface ObservedCluster extends OtherConsoles {
   readonly nowUnixMs: number;
   readonly cluster: ClusterDesired;
   /** Sorted by member slot. */
@@ -119,7 +127,7 @@ export interface ObservedCluster {
   readonly leaderSinceUnixMs: number | null;
   /** The paths from this console to the client ports. */
   readonly consoleProbes?: readonly ConsolePath[];
-  /** The title of the change that this console is making. */
+  /** The title of the change that this or another console is making. */
   readonly runningChange?: string | undefined;
   /** What the runner has stored of the changes that have not succeeded, newest first. */
   readonly storedChanges?: readonly UnfinishedChange[];

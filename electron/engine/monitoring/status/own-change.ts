@@ -6,14 +6,15 @@ import { maintenanceOf } from './maintenance.ts';
 import { unfinishedOf } from './unfinished.ts';
 
 export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advice: Advice }) | null {
-  const { runningChange: running } = status;
+  const { runningChange: running, runningElsewhere } = status;
+  const by = runningElsewhere ? ` by ${runningElsewhere.who}` : '';
   const held = maintenanceOf(status);
   const away = held && { nodeId: held.nodeId };
   if (running)
     return {
       ...away,
       state: 'running',
-      clause: `“${running}” is running`,
+      clause: `“${running}”${by} is running`,
       advice: `Wait until “${running}” has finished.`,
     };
   const unfinished = unfinishedOf(status);

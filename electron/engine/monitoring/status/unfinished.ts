@@ -9,7 +9,8 @@ import {
   underLaterAuthority,
   unfinishedKeys,
 } from '../../state/certificates/pure/keys-state.ts';
-import { type Advice, advice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { saySettingsConflict } from '../../state/store/pending-settings.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { type ClusterStatus, hostOf, isServing } from './cluster-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';
@@ -66,7 +67,7 @@ const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange'
 
 /** The most pressing first. The status, its remedies, the runner's conflicts and `abandon` all ask this. */
 export function unfinishedOf(status: ClusterStatus): Unfinished[] {
-  const behind = all('behind', 'another console has changed the cluster', sayBehind(status));
+  const behind = all('behind', 'this console is behind', sayBehind(status));
   const open: Unfinished[] = [
     ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
     ...apply(status),
@@ -112,6 +113,7 @@ export const reseedInTheWay = (status: ClusterStatus): Advice | null =>
   status.cluster.lifecycle === 'destroying' ? null : orderInTheWay(status);
 
 function sayBehind(status: ClusterStatus): Advice[] {
+  if (status.behind) return [failureAsAdvice(status.behind)];
   const later = underLaterAuthority(status.members, status.keys);
   if (later === undefined) return sayLaterGeneration(status);
   return [sayLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];
@@ -223,13 +225,14 @@ function steps(status: ClusterStatus): Unfinished[] {
 function settings(status: ClusterStatus): Unfinished[] {
   const { cluster } = status;
   if (cluster.lastApplied === undefined) return [];
-  const text = 'Apply the plan to send the new settings to the nodes, or abandon the change.';
+  const conflict = saySettingsConflict(cluster);
+  const text = conflict ?? 'Apply the plan to send the new settings to the nodes, or abandon the change.';
   return [
     {
       kind: 'settings',
       clause: 'new settings are not applied',
       advice: advice(text, { kind: 'applyPlan', cluster: cluster.name }, abandon(status)),
-      isHidden: true,
+      isHidden: conflict === null,
       ifAbandoned: `Timeouts and settings revert to the last applied values. Discarded: ${notAppliedOf(cluster).join(', ')}.`,
     },
   ];

@@ -1,13 +1,14 @@
-/** Members of the cluster for which this console has no node: an etcd client or another console has added them. */
+/** Members of the cluster for which this console has no node: an etcd client has added them. */
 
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, newestConfiguration } from './cluster-status.ts';
 
-/** Ascending. null: no configuration is known. */
+/** Ascending. null: the configuration or the current record is unknown. */
 function unmanagedSlots(status: ClusterStatus): number[] | null {
   const { cluster, members, leaving } = status;
   const configuration = newestConfiguration(status);
-  if (configuration === null || cluster.lifecycle === 'destroying') return null;
+  if (configuration === null || cluster.lifecycle === 'destroying' || status.behind || status.runningElsewhere)
+    return null;
   const managed = new Set([...members, ...leaving].map(({ memberSlot }) => memberSlot));
   return [...configuration.voters, ...configuration.learners]
     .filter((slot) => !managed.has(slot))
@@ -27,11 +28,10 @@ export function sayUnmanaged(status: ClusterStatus): Advice[] {
   return (unmanagedSlots(status) ?? []).map((slot) => {
     const member = status.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
     if (member === undefined)
-      return advice(
-        `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan. If another console did, adopt the cluster again.`,
-        { kind: 'applyPlan', cluster },
-        { kind: 'adoptCluster' },
-      );
+      return advice(`Member ${slot} is not in the cluster's record. If an etcd client added it, apply the plan.`, {
+        kind: 'applyPlan',
+        cluster,
+      });
     const { name, nodeId, address, peerPort, clientPort } = member;
     const added = `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not monitored by this console.`;
     if (status.voters.includes(slot)) return added;

@@ -168,7 +168,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     unfinished: unfinished.map(textOf),
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
-    ...(hasLostMajority(status) && { hasLostMajority: true }),
+    ...(!status.behind && hasLostMajority(status) && { hasLostMajority: true }),
     leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };
 }
@@ -179,7 +179,10 @@ function verdictView(
   const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), ownChangeOf(status)];
   const wayOut = wayOutOf(status, diagnoses);
   return {
-    health: { ...health, ...remediesOf([{ remedies: status.runningChange ? [] : repairsOf(status) }, health]) },
+    health: {
+      ...health,
+      ...remediesOf([{ remedies: status.runningChange || status.behind ? [] : repairsOf(status) }, health]),
+    },
     clients: clientsOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),

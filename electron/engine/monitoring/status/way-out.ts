@@ -35,6 +35,8 @@ export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[])
     status.members.some(({ nodeId, standing }) => nodeId === id && standing !== 'voter');
   const isOnlyJoiners = diagnoses.every(({ nodeIds }) => nodeIds.length > 0 && nodeIds.every(isJoining));
   const goesFirst =
+    // The diagnoses may be about members that the cluster no longer has.
+    status.behind !== undefined ||
     (change?.state === 'interrupted' && isOnlyJoiners && verdictOf(status).level !== 'bad' && diagnoses.length > 0) ||
     change?.state === 'blocking' ||
     (change?.state === 'running' && (diagnoses.length === 0 || verdictOf(status).level !== 'bad'));

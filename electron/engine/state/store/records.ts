@@ -1,5 +1,4 @@
 /** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { dutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
@@ -162,6 +161,15 @@ export const storedClusterSchema = z.object({
   lastApplied: z
     .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
     .optional(),
+  /** Only with `lastApplied`: what other consoles have to do with the settings that wait for an apply. */
+  pendingSettings: z
+    .object({
+      /** Names of the settings whose waiting values came from the record. */
+      shared: z.array(z.string()),
+      /** Names of the settings that were saved here, and that another console has changed since. */
+      conflicts: z.array(z.string()),
+    })
+    .optional(),
   /** Which folders of a host it uses: see `hostPlace`. */
   place: placeSchema.default('home'),
   /**
@@ -185,7 +193,7 @@ export const storedClusterSchema = z.object({
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
 
 /** A change that has begun and not succeeded. The defaults are for what earlier releases have stored. */
-const unfinishedChangeSchema = z.object({
+export const unfinishedChangeSchema = z.object({
   kind: z.string().optional(),
   title: z.string().default(''),
   /** The command that continues it. */
@@ -203,17 +211,6 @@ const unfinishedChangeSchema = z.object({
 export type UnfinishedChange = z.infer<typeof unfinishedChangeSchema>;
 /** Earlier releases stored one change, and no list. */
 export const unfinishedChangesSchema = z.preprocess((doc) => [doc].flat(), z.array(unfinishedChangeSchema));
-
-/** What `configure` changes. */
-function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {
-  return { heartbeatMs, electionTimeoutMs, settings };
-}
-
-/** A change that was taken back is not pending. */
-export function reconfigured(cluster: StoredCluster, wanted: ReturnType<typeof configuredOf>): StoredCluster {
-  const { lastApplied = configuredOf(cluster) } = cluster;
-  return { ...cluster, ...wanted, lastApplied: isDeepStrictEqual(wanted, lastApplied) ? undefined : lastApplied };
-}
 
 /** The number of the cluster's present generation. */
 export function generationOf({ generation }: Pick<StoredCluster, 'generation'>): number {

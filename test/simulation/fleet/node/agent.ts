@@ -1,4 +1,5 @@
 /** The agent of a simulated host: the calls of contract/calls/agent.ts, and what it reports each second. */
+import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import type {
   AgentCall,
@@ -7,7 +8,7 @@ import type {
   AgentResult,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
 import { type PlaceName, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import type { HostSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import type { HostSample, Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readInstalled } from './data-folder.ts';
 import type { Keeper } from './keeper.ts';
@@ -62,7 +63,19 @@ export class SimulatedAgent {
       const node = process && { ...process.glance(), ...process.parts.meters.takePercentiles() };
       return { service: this.#keeper.state(nodeId), node, hostFaults: [] };
     });
-    return [...pushes, { kind: 'sample', sample: { capturedAtUnixMs: Date.now(), host: IDLE_HOST, nodes } }];
+    const sample = { capturedAtUnixMs: Date.now(), host: IDLE_HOST, nodes, records: this.#records() };
+    return [...pushes, { kind: 'sample', sample }];
+  }
+
+  #records(): Sample['records'] {
+    const { files } = this.#keeper.machine;
+    const place = this.#keeper.place(this.#place);
+    const names = files.list(posix.dirname(place.clusterRecord('c'))).filter((name) => /^c-\w{8}\.json$/.test(name));
+    return names.map((name) => {
+      const clusterId = posix.basename(name, '.json');
+      const digest = hash('sha256', files.read(place.clusterRecord(clusterId)) ?? '');
+      return { clusterId, digest, isLocked: files.read(place.operationLock(clusterId)) !== undefined };
+    });
   }
 
   #createActions(): Actions {

@@ -5,6 +5,7 @@ makeSwappable();
 await import('./stories/adoption.ts');
 await import('./stories/checked-loss.ts');
 await import('./stories/circles.ts');
+await import('./stories/following.ts');
 await import('./stories/members.ts');
 await import('./stories/moment.ts');
 await import('./stories/moved-host.ts');

@@ -98,6 +98,8 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         async run(work) {
           const file = await store(work, edit, await newest(work, nodes));
           Object.assign(stored, { text: dutiesText(file), revision: file.duties.revision });
+          // Other consoles take the duties that the record names.
+          await work.claim.recordProgress();
         },
       },
       explained(deliver, (error) => (reachedOf(to).length > 0 ? error : inEffectNowhere(cluster.name, error))),

@@ -19,6 +19,7 @@ import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
+import { saySettingsConflict } from '../../../state/store/pending-settings.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, joined, objections, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
 import { newId } from '../../../state/store/ids.ts';
@@ -307,6 +308,7 @@ async function planOnHosts(
     ...judged,
     warnings: [
       ...judged.warnings,
+      ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => saySettingsConflict(cluster) ?? []),
       ...doubts.map(textOf),
       ...later.map((why) => `Deferred to a later apply: ${textOf(why)}`),
     ],

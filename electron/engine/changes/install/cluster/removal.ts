@@ -5,7 +5,7 @@ import { wayToForget } from '../../../hosts/registry/host-in-use.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
-import { forgetKnownRecord } from '../../record/known-records.ts';
+import { forgetKnownRecord } from '../../../state/store/known-records.ts';
 import { planChange } from '../../runner/admission.ts';
 import type { Change, Looking } from '../../runner/change.ts';
 import { REPLACES_DATA } from '../../runner/conflicts.ts';

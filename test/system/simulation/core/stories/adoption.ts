@@ -70,11 +70,10 @@ describe('the record of a cluster', () => {
     },
   );
 
-  story('that shares its number with another is settled by adopting, and the next change', async (ann, stage) => {
+  story('that shares its number with another is replaced by the next change', async (ann, stage) => {
     const record = recordsOf(ann, stage)[0]!;
     plant(ann, stage, { ...record, lastOperation: { ...record.lastOperation, title: 'Another' } });
-    expect(await ann.failure(ann.restart())).toMatchObject({ kind: 'behind' });
-    await ann.adopt();
+    await ann.calls.fleet.get({ follow: null });
     await ann.done(ann.restart());
     expect(new Set(textsOf(ann, stage)).size).toBe(1);
   });
@@ -95,11 +94,8 @@ describe('the record of a cluster', () => {
     const tamper = (from: string, to: string) =>
       stage.host(2).files.write(stage.place.clusterRecord(ann.clusterId), sound.replace(from, to));
     tamper('"name": "main"', '"name": "others"');
-    expect(await ann.failure(ann.restart())).toMatchObject({
-      kind: 'recordNotOurs',
-      host: 'host-2',
-      message: saying('its signature does not match its content'),
-    });
+    const refusal = { kind: 'recordNotOurs', host: 'host-2', message: saying('signature does not match its content') };
+    await expect(ann.restart()).rejects.toMatchObject({ data: refusal });
     expect(await ann.plan()).toMatchObject({ hash: null, refusals: [saying('cannot be trusted')] });
     expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
     expect(textsOf(ann, stage)[0]).toBe(sound);
@@ -174,43 +170,36 @@ describe('a second console', () => {
     },
   );
 
-  story(
-    'upgrades the cluster. Whoever is behind changes nothing, even where hosts have lost their record',
-    async (ann, stage) => {
-      const bob = await secondConsole(ann, stage);
-      await bob.reopen(2);
-      await bob.done(bob.apply());
-      const failure = await ann.failure(ann.restart());
-      expect(failure).toMatchObject({ kind: 'behind', message: saying('this console knows 2') });
-      const plan = await ann.plan();
-      expect(plan).toMatchObject({ hash: null, refusals: [saying('Another console changed main')] });
-      for (const said of [failure, plan]) expect(printed(said)).toContain('synod cluster adopt --host host-1');
-      expect(await ann.failure(ann.apply())).toMatchObject({ kind: 'behind' });
-      expect(namesIn(stage, 'releases').map(({ length }) => length)).toEqual([2, 2, 2]);
-      expect(await look(ann)).toMatchObject({ standing: 'behind', hasKey: true });
-      expect(await ann.adopt()).toMatchObject({ standing: 'same' });
-      await ann.reopen(2);
-      await ann.done(ann.restart());
-      expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'behind' });
+  story('upgrades the cluster. The other follows, even where hosts have lost their record', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await bob.reopen(2);
+    await bob.done(bob.apply());
+    await ann.reopen(2);
+    await ann.done(ann.restart());
+    expect(namesIn(stage, 'releases').map(({ length }) => length)).toEqual([2, 2, 2]);
+    await expectNothingToApply(bob);
 
-      for (const host of [2, 3]) stage.host(host).files.remove(stage.place.clusterRecord(ann.clusterId));
-      expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'behind', host: 'b-1' });
-      await ann.done(ann.restart());
-      const [record, ...others] = recordsOf(ann, stage);
-      expect(others).toEqual([record, record]);
-      expect(record?.lastOperation).toMatchObject({ kind: 'clusterRestart', result: 'succeeded' });
-      expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
-    },
-  );
+    bob.close();
+    await ann.done(ann.restart());
+    for (const host of [2, 3]) stage.host(host).files.remove(stage.place.clusterRecord(ann.clusterId));
+    await bob.reopen(2);
+    expect(await look(bob)).toMatchObject({ standing: 'same', hasKey: true });
+    await bob.done(bob.restart());
+    const [record, ...others] = recordsOf(ann, stage);
+    expect(others).toEqual([record, record]);
+    expect(record?.lastOperation).toMatchObject({ kind: 'clusterRestart', result: 'succeeded' });
+    expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+  });
 
   story('takes over a new authority only by its name and with its key', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const old = await look(bob);
     await ann.done(ann.rotate({ authority: true }));
-    await expect(look(bob)).rejects.toMatchObject({ data: { kind: 'recordNotOurs' } });
-    expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'recordNotOurs', host: 'b-1' });
-    await bob.view(({ remedies }) => remedies?.[0]?.kind === 'adoptCluster');
     const { sealed, authority } = await exportKeys(ann);
+    await expect(look(bob)).rejects.toMatchObject({ data: { kind: 'recordNotOurs' } });
+    const { unfinished } = await bob.view(({ remedies }) => remedies?.[0]?.authority === authority);
+    expect(unfinished).toEqual([saying('This console is behind')]);
+    await expect(bob.restart()).rejects.toMatchObject({ data: { kind: 'recordNotOurs', host: 'b-1' } });
     expect(authority).not.toBe(old.authority);
     const importKeys = () => bob.calls.clusters.importKeys({ sealed, passphrase });
     await expect(importKeys()).rejects.toMatchObject({ data: { kind: 'otherAuthority' } });
@@ -233,7 +222,6 @@ describe('the operation lock of a killed console', () => {
     const bob = await secondConsole(ann, stage);
     await ann.reaches('Restart node', ann.restart());
     ann.close();
-    await bob.adopt();
     expect(await bob.failure(bob.restart())).toMatchObject({
       kind: 'lockedByOther',
       host: 'b-1',

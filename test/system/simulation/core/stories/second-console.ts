@@ -42,17 +42,7 @@ async function changeOver(ann: Desk, bob: Desk): Promise<void> {
   await bob.reopen();
 }
 
-async function adoptAsAdvised(bob: Desk): Promise<void> {
-  expect(await previewAt(bob)).toMatchObject({
-    account: null,
-    refusals: [saying('Another console')],
-    remedies: [{ kind: 'adoptCluster' }],
-  });
-  await bob.adopt();
-}
-
 async function expectKept(bob: Desk, stage: Stage): Promise<void> {
-  await adoptAsAdvised(bob);
   await followAdvice(bob, stage);
   expect(await stage.get(1, 'k')).toBe('new');
 }
@@ -86,7 +76,6 @@ describe('a second console keeps the data', () => {
     await ann.killedBefore(START, ann.restore(backup));
     stage.empty(2, 3);
     await changeOver(ann, bob);
-    await adoptAsAdvised(bob);
     await bob.done(bob.recover({ acceptLoss: true }));
     expect(await stage.get(1, 'k')).toBe('new');
   });
@@ -113,7 +102,6 @@ describe('a second console keeps the data', () => {
       ann.close();
       stage.powerOn(1);
       await changeOver(ann, bob);
-      await bob.adopt();
       await bob.done(bob.recover({ acceptLoss: true }));
       expect(await stage.get(1, 'k')).toBe('new');
     });

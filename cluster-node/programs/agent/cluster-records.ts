@@ -1,0 +1,26 @@
+/** Tells consoles when another one has changed a cluster, so that they need not read its record again and again. */
+import { hash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import type { Sample } from '../../shared/contract/calls/sample.ts';
+import type { HostPlace } from '../../shared/contract/host/host-layout.ts';
+
+const recordName = /^c-[a-z0-9]{8}\.json$/;
+
+/** Rejects if a directory or file cannot be read. */
+export async function listRecords(place: HostPlace): Promise<NonNullable<Sample['records']>> {
+  const locks = await namesBeside(place.operationLock('c'));
+  const records: NonNullable<Sample['records']> = [];
+  for (const name of (await namesBeside(place.clusterRecord('c'))).filter((one) => recordName.test(one))) {
+    const clusterId = basename(name, '.json');
+    const digest = hash('sha256', await readFile(place.clusterRecord(clusterId)));
+    records.push({ clusterId, digest, isLocked: locks.includes(basename(place.operationLock(clusterId))) });
+  }
+  return records;
+}
+
+function namesBeside(path: string): Promise<string[]> {
+  return readdir(dirname(path)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? [] : Promise.reject(error),
+  );
+}

@@ -1,0 +1,83 @@
+/** Takes a newer record without the operator, unless that would make this console trust something new. */
+import { isDeepStrictEqual } from 'node:util';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
+import { isAhead } from '../record/judge.ts';
+import { judgingOf } from '../record/look-at-record.ts';
+import { hostOf, keptMembers } from './recorded-hosts.ts';
+import { type Search, searchHosts } from './search.ts';
+import { takeRecord, takeUnreadFiles } from './take-record.ts';
+
+export interface Following {
+  /** The hosts to ask. They have answered just now. */
+  readonly hostIds: readonly string[];
+  /** Ids of the cluster's other hosts. */
+  readonly silent: readonly string[];
+  /** Another console holds the lock. */
+  readonly isChanging: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Throws FailureError `behind` if only the operator can decide, and the errors of `searchHosts` and `takeRecord`. */
+export async function followRecord(parts: ApplyContext, cluster: StoredCluster, following: Following): Promise<void> {
+  const { hostIds, silent, isChanging, signal } = following;
+  const request = { hostIds: [...hostIds], cluster: cluster.clusterId, authority: null };
+  const search = await searchHosts(parts, request, { withKeys: true, place: cluster.place, silent, signal });
+  const judging = await judgingOf(parts, cluster);
+  const { signed, rivals } = search.newest;
+  const isKnown = signed.digest === judging.known?.digest;
+  const hasNewRival = isKnown && !rivals.every((one) => judging.known?.rivals?.includes(one));
+  if (!isKnown && !isAhead(signed, judging)) return;
+  const obstacle = obstacleIn(parts, cluster, search);
+  if (obstacle !== null) throw behind(cluster, search, obstacle);
+  if (!isKnown || hasNewRival) await takeRecord(parts, search, { isChanging });
+  else if (!isChanging) await takeUnreadFiles(parts, search);
+}
+
+interface Obstacle {
+  readonly cause: string;
+  readonly effect: string;
+}
+
+function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: Search): Obstacle | null {
+  const { newest, found, here, trusted } = search;
+  const { record } = newest.signed;
+  const isRival =
+    generationOf(record.cluster) === generationOf(cluster) &&
+    !isDeepStrictEqual(record.cluster.generation, cluster.generation);
+  if (isRival && cluster.beginnings?.at(-1)?.hasServed)
+    return {
+      cause:
+        'It recovered or restored the cluster separately from this console, so two clusters may have accepted writes',
+      effect: "give up this console's cluster for the other",
+    };
+  const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(fingerprintOf);
+  if (unknown.length > 0)
+    return {
+      cause: `The nodes trust the CA ${listed(unknown)}, which this console does not know`,
+      effect: 'trust that CA',
+    };
+  if (here.pair !== null && !trusted.includes(here.pair.certificate))
+    return { cause: 'The nodes do not trust the CA whose key is on this computer', effect: 'delete that key' };
+  const hosts = keptMembers(store, record).flatMap((member) =>
+    hostOf(store, found, member) === null ? `${member.name} is on ${member.host.name} (${member.host.address})` : [],
+  );
+  return hosts.length === 0
+    ? null
+    : { cause: `${listed(hosts)}, which this console does not know`, effect: 'add what is missing to the fleet' };
+}
+
+function behind({ name }: StoredCluster, { newest }: Search, obstacle: Obstacle): FailureError {
+  const { title, who } = newest.signed.record.lastOperation;
+  const { host } = newest;
+  return new FailureError({
+    kind: 'behind',
+    host,
+    message: `This console is behind: another console changed ${name}, last with "${title}" by ${who}. ${obstacle.cause}.`,
+    nextStep: `Adopt the cluster again to ${obstacle.effect}.`,
+    remedies: [{ kind: 'adoptCluster', host, cluster: name }],
+  });
+}

@@ -1,0 +1,189 @@
+/**
+ * Keeps this console's copy of each cluster equal to the record on its hosts. An agent's sample has the digest of its
+ * host's record, so a host is read only when that differs from what this console has seen.
+ */
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Failure } from '../../../contract/model.ts';
+import type { OtherConsoles } from '../../monitoring/status/observed-cluster.ts';
+import { pause } from '../../state/basics/pause.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { knownRecord } from '../../state/store/known-records.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { ApplyContext } from '../install/host/context.ts';
+import { judgingOf } from '../record/look-at-record.ts';
+import { whyBehind } from '../record/record-view.ts';
+import { followRecord } from './follow-record.ts';
+import { HostReadings, type Read } from './host-readings.ts';
+import { operationOn } from './take-record.ts';
+
+/** A call waits this long for hosts that do not answer. It then answers from the copy. */
+const WAIT_MS = 3000;
+/** Once a majority has answered, the others get this long. */
+const GRACE_MS = 250;
+const RETRY_MS = 5000;
+const ignore = () => undefined;
+
+interface Followed {
+  readonly readings: HostReadings;
+  /** Why the record cannot be taken. */
+  behind: Failure | null;
+  /** When to judge the readings again, even if they stay the same. */
+  dueAtUnixMs: number;
+  /** The last judgement. They run one after the other. */
+  judging: Promise<void>;
+  isRefreshing: boolean;
+}
+
+export class Follower {
+  readonly #parts: ApplyContext;
+  readonly #isAsking: () => boolean;
+  readonly #followed = new Map<string, Followed>();
+  readonly #closed = new AbortController();
+  readonly #stops: (() => void)[] = [];
+
+  /** `isAsking`: a person is being asked for a password. That time does not count as waiting. */
+  constructor(parts: ApplyContext, isAsking: () => boolean) {
+    this.#parts = parts;
+    this.#isAsking = isAsking;
+  }
+
+  start(): void {
+    const { store, agents, hosts } = this.#parts;
+    const clustersOn = (hostId: string) => new Set(store.listMembersOnHost(hostId).map(({ clusterId }) => clusterId));
+    this.#stops.push(
+      agents.listen({
+        onSample: ({ hostId, sample }) => {
+          for (const clusterId of clustersOn(hostId)) {
+            this.#of(clusterId).readings.takeSample(hostId, sample.records);
+            this.#refreshIfDue(clusterId);
+          }
+        },
+        // After an upgrade by another console, the agent of the known release may be gone.
+        onState: (hostId, { kind }) => kind === 'lost' && clustersOn(hostId).forEach((one) => this.#refreshIfDue(one)),
+        onNodeEvents: ignore,
+      }),
+      // It may be the host that was missing.
+      hosts.onChange(() => {
+        for (const followed of this.#followed.values()) if (followed.behind) followed.dueAtUnixMs = 0;
+      }),
+    );
+  }
+
+  async close(): Promise<void> {
+    for (const stop of this.#stops.splice(0)) stop();
+    this.#closed.abort();
+    await Promise.all([...this.#followed.values()].map(({ judging }) => judging));
+  }
+
+  otherConsoles(clusterId: string): OtherConsoles {
+    const followed = this.#followed.get(clusterId);
+    return { behind: followed?.behind ?? undefined, runningElsewhere: followed?.readings.lockOwner() };
+  }
+
+  /**
+   * Returns when the copy is current, as far as the hosts answer. false: none has answered. `isForced`: also reads the
+   * hosts whose last sample, which is up to a second old, showed nothing new. Never throws.
+   */
+  async follow(clusterId: string, { isForced = false } = {}): Promise<boolean> {
+    const { store } = this.#parts;
+    for (;;) {
+      const cluster = store.getCluster(clusterId);
+      const known = cluster && knownRecord(store, clusterId);
+      if (cluster === null || this.#closed.signal.aborted || operationOn(this.#parts, cluster)) return true;
+      const followed = this.#of(clusterId);
+      const { readings } = followed;
+      if (isForced && followed.behind) followed.dueAtUnixMs = 0;
+      const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
+      await this.#wait(readings, begun);
+      followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
+      await followed.judging;
+      // A new record may name hosts that have a still newer one.
+      if (this.#closed.signal.aborted || knownRecord(store, clusterId)?.digest === known?.digest)
+        return readings.answering().length > 0;
+      isForced = false;
+    }
+  }
+
+  #of(clusterId: string): Followed {
+    const followed = this.#followed.get(clusterId) ?? {
+      readings: new HostReadings(this.#parts, clusterId, this.#closed.signal),
+      behind: null,
+      dueAtUnixMs: 0,
+      judging: Promise.resolve(),
+      isRefreshing: false,
+    };
+    this.#followed.set(clusterId, followed);
+    return followed;
+  }
+
+  #refreshIfDue(clusterId: string): void {
+    const followed = this.#of(clusterId);
+    const isDue = followed.dueAtUnixMs <= this.#parts.clock() || followed.readings.isDue();
+    if (!isDue || followed.isRefreshing) return;
+    followed.isRefreshing = true;
+    void this.follow(clusterId).finally(() => (followed.isRefreshing = false));
+  }
+
+  async #wait(readings: HostReadings, reads: readonly Read[]): Promise<void> {
+    if (reads.length === 0) return;
+    const { clock } = this.#parts;
+    const waited = new AbortController();
+    const signal = AbortSignal.any([waited.signal, this.#closed.signal]);
+    const majority = Promise.withResolvers<void>();
+    const count = () => isMajority(readings.answering().length, readings.hostCount) && majority.resolve();
+    count();
+    const limit = async () => {
+      await pause(Math.max(0, Math.max(...reads.map(({ sinceUnixMs }) => sinceUnixMs)) + WAIT_MS - clock()), signal);
+      while (this.#isAsking() && !signal.aborted) await pause(WAIT_MS, signal);
+    };
+    await Promise.race([
+      Promise.all(reads.map(({ done }) => done.then(count))),
+      majority.promise.then(() => pause(GRACE_MS, signal)),
+      limit(),
+    ]);
+    waited.abort();
+  }
+
+  /** Never throws. */
+  async #judge(clusterId: string, followed: Followed): Promise<void> {
+    const { store, clock, log } = this.#parts;
+    if (this.#closed.signal.aborted || followed.dueAtUnixMs > clock()) return;
+    const cluster = store.getCluster(clusterId);
+    if (cluster === null) return void this.#followed.delete(clusterId);
+    if (operationOn(this.#parts, cluster)) return;
+    followed.dueAtUnixMs = Number.POSITIVE_INFINITY;
+    try {
+      followed.behind = await this.#take(cluster, followed.readings);
+    } catch (error) {
+      const failure = failureOf(error);
+      followed.behind = failure.kind === 'behind' ? failure : null;
+      if (followed.behind) return;
+      followed.dueAtUnixMs = Math.min(followed.dueAtUnixMs, clock() + (failure.kind === 'busy' ? 0 : RETRY_MS));
+      log.info({ cluster: cluster.name, failure: failure.message }, 'record not taken yet');
+    }
+  }
+
+  /** Returns why this console may not change the cluster. null: it may. */
+  async #take(cluster: StoredCluster, readings: HostReadings): Promise<Failure | null> {
+    const { store } = this.#parts;
+    const judging = await judgingOf(this.#parts, cluster);
+    if (judging.authorities.length === 0) return null;
+    const hostIds = readings.answering();
+    const isChanging = readings.lockOwner() !== undefined;
+    const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
+    const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.hasMajorityLeft();
+    const failure = whyBehind(readings.seen(), judging);
+    if (failure === null && !isLeft && (isChanging || !judging.known?.unread?.some(canRead))) return null;
+    const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));
+    // Another console may have moved all nodes to other hosts.
+    const asked = isLeft ? store.listHosts().flatMap(({ hostId }) => (silent.includes(hostId) ? [] : hostId)) : hostIds;
+    try {
+      await followRecord(this.#parts, cluster, { hostIds: asked, silent, isChanging, signal: this.#closed.signal });
+    } catch (error) {
+      if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;
+    }
+    // An invalid record remains in the way. For a valid one that was not taken, the next change asks the hosts again.
+    const left = whyBehind(readings.seen(), await judgingOf(this.#parts, store.cluster(cluster.clusterId)));
+    return left?.kind === 'behind' ? null : left;
+  }
+}

@@ -1,0 +1,147 @@
+/** What each host of a cluster has shown of its record and lock, and whether it must be read again. */
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
+import { holderOf } from '../../state/audit/this-console.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { type LockAndRecord, type MemberHost, readHost } from '../record/ask-host.ts';
+import { digestOf } from '../record/cluster-record.ts';
+import type { SeenOn } from '../record/judge.ts';
+import type { LockOwner } from '../record/lock-file.ts';
+import { askedHostsOf } from '../record/look-at-record.ts';
+
+/** A host without an agent, or with that of 0.5.0 or earlier, is read again after this time. */
+const READ_EVERY_MS = 15_000;
+
+interface Reading {
+  readonly host: string;
+  /** null: the host did not answer. */
+  readonly kept: LockAndRecord | null;
+  readonly digest: string | null;
+  readonly atUnixMs: number;
+}
+
+interface Sampled {
+  readonly digest: string | null;
+  readonly isLocked: boolean;
+  readonly atUnixMs: number;
+}
+
+export interface Read {
+  /** Never rejects. */
+  readonly done: Promise<void>;
+  readonly sinceUnixMs: number;
+}
+
+export class HostReadings {
+  readonly #parts: ClusterContext;
+  readonly #clusterId: string;
+  readonly #signal: AbortSignal;
+  /** All three are keyed by host id. */
+  readonly #readings = new Map<string, Reading>();
+  readonly #samples = new Map<string, Sampled>();
+  readonly #underWay = new Map<string, Read>();
+
+  constructor(parts: ClusterContext, clusterId: string, signal: AbortSignal) {
+    this.#parts = parts;
+    this.#clusterId = clusterId;
+    this.#signal = signal;
+  }
+
+  get #hostIds(): string[] {
+    return [...new Set(this.#parts.store.listNodes(this.#clusterId).map(({ hostId }) => hostId))];
+  }
+
+  get hostCount(): number {
+    return this.#hostIds.length;
+  }
+
+  takeSample(hostId: string, records: Sample['records']): void {
+    if (records === undefined) return;
+    const { digest = null, isLocked = false } = records.find(({ clusterId }) => clusterId === this.#clusterId) ?? {};
+    this.#samples.set(hostId, { digest, isLocked, atUnixMs: this.#parts.clock() });
+  }
+
+  isDue(): boolean {
+    return this.#hostIds.some(
+      (hostId) => this.#isDue(hostId) && !this.#underWay.has(hostId) && this.#mayAnswer(hostId),
+    );
+  }
+
+  #isDue(hostId: string): boolean {
+    const nowUnixMs = this.#parts.clock();
+    const [reading, sample] = [this.#readings.get(hostId), this.#samples.get(hostId)];
+    if (reading === undefined) return true;
+    const ageMs = nowUnixMs - reading.atUnixMs;
+    if (sample === undefined || nowUnixMs - sample.atUnixMs > FRESH_MS) return ageMs > READ_EVERY_MS;
+    if (reading.kept === null) return ageMs > FRESH_MS;
+    const { lock, leftSeconds } = reading.kept;
+    if (lock === 'held' && ageMs > leftSeconds * 1000) return true;
+    return (
+      sample.atUnixMs > reading.atUnixMs && (sample.digest !== reading.digest || sample.isLocked !== (lock !== 'free'))
+    );
+  }
+
+  /** Waiting for a host whose login has failed would delay every call. */
+  #mayAnswer(hostId: string): boolean {
+    return this.#parts.hosts.view(hostId).reachability.failure === null;
+  }
+
+  /** Begins to read the hosts that are due. Returns all reads that are under way. `onNews`: a reading differs from the last. */
+  read(cluster: StoredCluster, { isForced, onNews }: { isForced: boolean; onNews: () => void }): Read[] {
+    for (const at of askedHostsOf(this.#parts, cluster)) {
+      const { hostId } = at.host;
+      if (this.#underWay.has(hostId) || !this.#mayAnswer(hostId) || !(isForced || this.#isDue(hostId))) continue;
+      const done = this.#readHost(at, onNews).finally(() => this.#underWay.delete(hostId));
+      this.#underWay.set(hostId, { done, sinceUnixMs: this.#parts.clock() });
+    }
+    return [...this.#underWay.values()];
+  }
+
+  async #readHost(at: MemberHost, onNews: () => void): Promise<void> {
+    const { store, clock } = this.#parts;
+    const { hostId, name: host } = at.host;
+    const ask = { holder: holderOf(store), signal: this.#signal, log: null };
+    // The status says why a host does not answer.
+    const { kept } = await readHost(this.#parts, at, ask).catch(() => ({ kept: null }));
+    const digest = kept?.recordText ? digestOf(kept.recordText) : null;
+    const before = this.#readings.get(hostId);
+    this.#readings.set(hostId, { host, kept, digest, atUnixMs: clock() });
+    if (kept !== null && (digest !== before?.digest || kept.lock !== before.kept?.lock)) onNews();
+  }
+
+  #answers(): (Reading & { readonly hostId: string; readonly kept: LockAndRecord })[] {
+    return this.#hostIds.flatMap((hostId) => {
+      const reading = this.#readings.get(hostId);
+      if (!reading?.kept || this.#underWay.has(hostId) || !this.#mayAnswer(hostId)) return [];
+      return { ...reading, kept: reading.kept, hostId };
+    });
+  }
+
+  /** Ids of the hosts whose last reading is current. */
+  answering(): string[] {
+    return this.#answers().map(({ hostId }) => hostId);
+  }
+
+  seen(): SeenOn[] {
+    return this.#answers();
+  }
+
+  /** Whether most hosts have no record of the cluster any more. */
+  hasMajorityLeft(): boolean {
+    return isMajority(this.#answers().filter(({ digest }) => digest === null).length, this.hostCount);
+  }
+
+  /** The operation of another console. A host that was down when an operation ended keeps its lock, so most must agree. */
+  lockOwner(): LockOwner | undefined {
+    const nowUnixMs = this.#parts.clock();
+    const answers = this.#hostIds
+      .flatMap((hostId) => this.#readings.get(hostId) ?? [])
+      .filter(({ kept }) => kept !== null);
+    const held = answers.filter(
+      ({ kept, atUnixMs }) => kept?.lock === 'held' && nowUnixMs < atUnixMs + kept.leftSeconds * 1000 + FRESH_MS,
+    );
+    return isMajority(held.length, answers.length) ? (held[0]?.kept?.owner ?? undefined) : undefined;
+  }
+}

@@ -1,0 +1,104 @@
+/** Matches the hosts that a record names with those of this fleet, which may have other names and logins. */
+import { isDeepStrictEqual } from 'node:util';
+import { hasOwnNetwork, networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { knownRecord } from '../../state/store/known-records.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import type { ClusterRecord } from '../record/cluster-record.ts';
+import type { FoundOnHost } from './found-on-host.ts';
+
+export type RecordedMember = ClusterRecord['members'][number];
+
+/**
+ * The host on which the node was found. Otherwise the host that had it before, at its present address. Otherwise a
+ * host with the address in the record.
+ */
+export function hostOf(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+  const { address, port, user } = member.host;
+  const isThere = (host: StoredHost) => host.address === address && host.port === port && host.user === user;
+  const before = store.getMember(member.nodeId);
+  return (
+    hostOfNode(found, member.nodeId) ??
+    (before ? store.getHost(before.hostId) : null) ??
+    store.listHosts().find(isThere) ??
+    null
+  );
+}
+
+/** The hosts on which to look for the node. This console may log in to its host at another address or as another user. */
+export function candidatesFor(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost[] {
+  const host = hostOf(store, found, member);
+  if (host !== null) return [host];
+  const addresses = new Set([member.address, member.host.address]);
+  return store.listHosts().filter((one) => addresses.has(nodeAddressesOf(one).address));
+}
+
+/** The record's members, without those that have left the cluster and whose hosts this console has forgotten since. */
+export function keptMembers(store: FleetStore, { cluster, members }: ClusterRecord): RecordedMember[] {
+  const { nodes = {} } = knownRecord(store, cluster.clusterId) ?? {};
+  return members.filter(
+    ({ nodeId, isLeaving }) => !isLeaving || !(nodeId in nodes) || store.getMember(nodeId) !== null,
+  );
+}
+
+/** The node's previous host, if another console has changed its address and the known one does not have the node. */
+export function movedHost(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+  const before = store.getMember(member.nodeId);
+  if (before === null || hostOfNode(found, member.nodeId)) return null;
+  const host = store.getHost(before.hostId);
+  const isWithNode = member.host.peerAddress === undefined;
+  return (isWithNode ? before.address === member.address : host?.address === member.host.address) ? null : host;
+}
+
+export function hostOfNode(found: readonly FoundOnHost[], nodeId: string): StoredHost | null {
+  return found.find(({ nodes }) => nodes.some((node) => node.nodeId === nodeId))?.host ?? null;
+}
+
+/**
+ * The hosts by node. Adds missing hosts to the fleet, with the settings of the record. Their reachability shows
+ * whether they can be reached, and their keys must be confirmed.
+ */
+export async function hostsFor(
+  parts: ClusterContext,
+  record: ClusterRecord,
+  found: readonly FoundOnHost[],
+): Promise<Map<string, string>> {
+  const { store, hosts } = parts;
+  const auth = found[0]?.host.auth ?? { kind: 'default' };
+  const hostIds = new Map<string, string>();
+  const usesLabels =
+    record.cluster.settings?.leaderSite !== undefined || record.members.some(({ host }) => host.labels);
+  const { nodes: before = {} } = knownRecord(store, record.cluster.clusterId) ?? {};
+  for (const member of keptMembers(store, record)) {
+    const { nodeId, host } = member;
+    const moved = movedHost(store, found, member);
+    if (moved) await hosts.move(moved.hostId, { ...moved, address: host.address, port: host.port });
+    const { hostId } =
+      hostOf(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
+    // The labels decide which nodes are in the leader's site, so all consoles must plan with the same.
+    const isUnchanged = nodeId in before && isDeepStrictEqual(before[nodeId]?.labels, host.labels);
+    if (!isUnchanged && (usesLabels || before[nodeId]?.labels))
+      store.putHost({ ...hosts.get(hostId), labels: host.labels });
+    hostIds.set(nodeId, hostId);
+    await takeNetwork(hosts, hostId, member);
+  }
+  return hostIds;
+}
+
+/** The host gets the addresses of its node. This console may log in at another address than the one on record. */
+async function takeNetwork(hosts: ClusterContext['hosts'], hostId: string, member: RecordedMember): Promise<void> {
+  const host = hosts.get(hostId);
+  if (!hasOwnNetwork(host) && !hasOwnNetwork(member.host)) return;
+  const { address, clientAddress, listenPeer, listenClient } = member;
+  const peerAddress = address === host.address ? member.host.peerAddress : address;
+  const wanted = { ...host, peerAddress, clientAddress, listenPeer, listenClient };
+  if (networkFields.some((field) => wanted[field] !== host[field])) await hosts.move(hostId, wanted);
+}
+
+function freeName(store: FleetStore, wanted: string): string {
+  const taken = new Set(store.listHosts().map((host) => host.name));
+  let name = wanted;
+  for (let number = 2; taken.has(name); number++) name = `${wanted.slice(0, 28)}-${number}`;
+  return name;
+}

@@ -1,0 +1,170 @@
+/** Makes this console's copy of a cluster equal to a record, and to the files that its hosts keep beside it. */
+import { mkdir } from 'node:fs/promises';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import { agentTarget } from '../../hosts/agents/agents.ts';
+import { dropRevokedFiles } from '../../state/certificates/client-files.ts';
+import { dutiesOf, keepSecrets } from '../../state/certificates/duty-secrets.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { keepKnownRecord, knownRecord, watchKnownRecords } from '../../state/store/known-records.ts';
+import { withOwnSettings } from '../../state/store/pending-settings.ts';
+import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
+import { type ClusterRecord, digestOfDuties, nodesOf } from '../record/cluster-record.ts';
+import { conflictOf } from '../runner/conflicts.ts';
+import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
+import type { FoundNode } from './found-on-host.ts';
+import { hostsFor } from './recorded-hosts.ts';
+import type { Search } from './search.ts';
+
+type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
+
+/** An operation works with the copy from which it was planned. */
+export function operationOn({ store, operations }: ClusterContext, cluster: Named) {
+  const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
+  return conflictOf(operations, { cluster, touches: { reserves } });
+}
+
+/** Throws FailureError `busy`. */
+export function refuseWhileBusy(parts: ClusterContext, cluster: Named): void {
+  const running = operationOn(parts, cluster);
+  if (running !== null) throw busy(running.title);
+}
+
+function busy(title: string): FailureError {
+  return new FailureError({
+    kind: 'busy',
+    message: `"${title}" is still running here.`,
+    nextStep: 'Wait until that operation has finished.',
+  });
+}
+
+/**
+ * The cluster and the record's number change in one transaction, after the files. An operation that begins before that
+ * finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so the hosts' files may
+ * still change. Throws FailureError `busy`.
+ */
+export async function takeRecord(parts: ApplyContext, search: Search, { isChanging = false } = {}): Promise<void> {
+  const { store } = parts;
+  const { signed, rivals } = search.newest;
+  const { record, digest } = signed;
+  const { clusterId } = record.cluster;
+  const hasChanged = watchKnownRecords(store);
+  const before = store.listNodes(clusterId);
+  const known = store.getCluster(clusterId) === null ? null : knownRecord(store, clusterId);
+  const keys = parts.keysOf(clusterId);
+  const nodes = nodesIn(search);
+  await mkdir(keys.dir, { recursive: true, mode: 0o700 });
+  await keepAuthorities(keys, search.trusted, record.issuer);
+  await keepNodeKeys(keys.dir, nodes);
+  await dropRevokedFiles(keys.dir, record.cluster.trust?.revoked ?? []);
+  if (record.progress && known?.digest !== digest) await keys.noteLeftOut(record.progress.leftOut);
+  if ((await keys.authorityHere()).pair !== null) await keys.ensure();
+  const hostIds = await hostsFor(parts, record, search.found);
+  const unread = [...hostIds].flatMap(([nodeId, hostId]) =>
+    isChanging || !search.answered.includes(hostId) ? nodeId : [],
+  );
+  await withDuties(parts, search, (duties) => {
+    refuseWhileBusy(parts, record.cluster);
+    if (hasChanged(clusterId)) throw busy('Another reading of the record');
+    store.transaction(() => {
+      keepCluster(store, record, { hostIds, duties });
+      keepKnownRecord(store, clusterId, { sequence: record.sequence, digest, rivals, nodes: nodesOf(record), unread });
+    });
+  });
+  for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) void parts.agents.detach(hostId);
+  attachAgents(parts, clusterId, isChanging);
+}
+
+/** For a record that was taken before: reads the files of the nodes that could not be read then. Throws FailureError `busy`. */
+export async function takeUnreadFiles(parts: ApplyContext, search: Search): Promise<void> {
+  const { store } = parts;
+  const { record, digest } = search.newest.signed;
+  const { clusterId } = record.cluster;
+  const keys = parts.keysOf(clusterId);
+  await keepAuthorities(keys, search.trusted, record.issuer);
+  await keepNodeKeys(keys.dir, nodesIn(search), { keepsNewer: true });
+  const isUnread = (nodeId: string) => {
+    const member = store.getMember(nodeId);
+    return member !== null && !search.answered.includes(member.hostId);
+  };
+  await withDuties(parts, search, (duties) => {
+    refuseWhileBusy(parts, record.cluster);
+    const known = knownRecord(store, clusterId);
+    if (known?.digest !== digest) throw busy('Another reading of the record');
+    store.putCluster({ ...store.cluster(clusterId), duties });
+    keepKnownRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
+  });
+  attachAgents(parts, clusterId, false);
+}
+
+function nodesIn({ found, newest }: Search): FoundNode[] {
+  const { cluster, members } = newest.signed.record;
+  const isMember = ({ nodeId }: FoundNode) => members.some((member) => member.nodeId === nodeId);
+  return found
+    .flatMap(({ nodes }) => nodes)
+    .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
+}
+
+/**
+ * Takes the duties that the record names. If no host has them yet, takes the newest. Duties that were stored here but
+ * have reached no node stay, unless a change as late as theirs has.
+ */
+async function withDuties(parts: ApplyContext, search: Search, commit: (duties: StoredCluster['duties']) => void) {
+  const { cluster, progress } = search.newest.signed.record;
+  const nodes = nodesIn(search);
+  const isNamed = (file: DutiesFile | null | undefined) => file && digestOfDuties(file.duties) === progress?.duties;
+  const theirs = nodes.map(({ duties }) => duties).find(isNamed) ?? newestDuties(nodes);
+  const { dir } = parts.keysOf(cluster.clusterId);
+  const stored = parts.store.getCluster(cluster.clusterId);
+  // The hosts' copy replaces damaged secrets.
+  const own = stored && (await dutiesOf(dir, stored).catch(() => null));
+  if (!theirs || theirs.duties.revision < (own?.duties.revision ?? 0)) return commit(stored?.duties);
+  await keepSecrets(dir, theirs, () => commit(theirs.duties));
+}
+
+function keepCluster(
+  store: FleetStore,
+  record: ClusterRecord,
+  { hostIds, duties }: { hostIds: ReadonlyMap<string, string>; duties: StoredCluster['duties'] },
+): void {
+  const { clusterId } = record.cluster;
+  const before = store.getCluster(clusterId);
+  store.putCluster({
+    ...record.cluster,
+    ...withOwnSettings(record.cluster, before),
+    duties,
+    origin: before?.origin ?? 'operator',
+    lifecycle: lifecycleAfter(record),
+  });
+  for (const { nodeId } of store.listNodes(clusterId)) if (!hostIds.has(nodeId)) store.removeMember(nodeId);
+  const hostNames = new Map<string, string | undefined>();
+  for (const { host, ...member } of record.members) {
+    const hostId = hostIds.get(member.nodeId);
+    if (hostId === undefined) continue;
+    store.putMember({ ...member, clusterId, hostId });
+    hostNames.set(host.name, store.getHost(hostId)?.name);
+  }
+  const unfinished = (record.progress?.unfinished ?? []).map(({ order, ...change }): UnfinishedChange => {
+    const host = order?.host && (hostNames.get(order.host) ?? order.host);
+    return { ...change, order: order && { ...order, ...(host && { host }) }, done: [] };
+  });
+  store.putUnfinishedChanges(clusterId, unfinished);
+}
+
+/** An interrupted or failed operation must be continued, here as well. */
+function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRecord): StoredCluster['lifecycle'] {
+  if (kind === 'clusterDestroy') return 'destroying';
+  const needsNoApply = ['clusterRestart', 'membersChange', 'setAsideDelete', 'certificatesRotate', 'dutiesChange'];
+  // A console that was killed could not record how far it came.
+  const isOpen = progress ? result === 'inProgress' : result !== 'succeeded';
+  if (isOpen && !needsNoApply.includes(kind)) return 'incomplete';
+  return progress?.lifecycle === 'provisioning' ? 'incomplete' : (progress?.lifecycle ?? 'provisioned');
+}
+
+/** During an upgrade, the record names a release that the hosts may not have yet. */
+function attachAgents({ store, agents, hosts }: ApplyContext, clusterId: string, isChanging: boolean): void {
+  for (const { hostId } of store.listNodes(clusterId))
+    if (!isChanging || agents.stateOf(hostId) === null)
+      agents.attach(agentTarget(hosts.get(hostId), store.cluster(clusterId)));
+}

@@ -1,0 +1,39 @@
+/** Stores the newest record of each cluster that this console has written or taken from the hosts. */
+import * as z from 'zod';
+import { hostAddressSchema } from '../../../contract/model.ts';
+import type { FleetStore } from './store.ts';
+
+const knownRecordSchema = z.object({
+  sequence: z.number().int(),
+  digest: z.string(),
+  /** Digests of other records with this number, which this console has passed over. The next write replaces them. */
+  rivals: z.array(z.string()).optional(),
+  /** The record's nodes by id, with their hosts' labels. They tell this console's later edits from another's. */
+  nodes: z.record(z.string(), hostAddressSchema.pick({ labels: true })).optional(),
+  /** Ids of the nodes whose certificates and duties have not been read since the record's operation ended. */
+  unread: z.array(z.string()).optional(),
+});
+export type KnownRecord = z.infer<typeof knownRecordSchema>;
+
+const KNOWN = 'sharedRecord';
+
+/** null: no record was written or adopted yet. */
+export function knownRecord(store: FleetStore, clusterId: string): KnownRecord | null {
+  return store.getDocument(KNOWN, clusterId, knownRecordSchema);
+}
+
+/** Returns a function that tells whether the known record of a cluster, or of any for null, has changed since this call. */
+export function watchKnownRecords(store: FleetStore): (clusterId: string | null) => boolean {
+  const digestOf = (clusterId: string) => knownRecord(store, clusterId)?.digest;
+  const before = new Map(store.listClusters().map(({ clusterId }) => [clusterId, digestOf(clusterId)]));
+  return (asked) =>
+    [...before].some(([clusterId, digest]) => (asked ?? clusterId) === clusterId && digestOf(clusterId) !== digest);
+}
+
+export function keepKnownRecord(store: FleetStore, clusterId: string, known: KnownRecord): void {
+  store.putDocument(KNOWN, clusterId, known);
+}
+
+export function forgetKnownRecord(store: FleetStore, clusterId: string): void {
+  store.removeDocument(KNOWN, clusterId);
+}

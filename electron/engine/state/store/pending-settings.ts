@@ -1,0 +1,65 @@
+/** A cluster's timeouts and settings between `configure` and the apply that sends them to the nodes. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { type Configured, changedNames, sayConfigured, valuesOf } from '../../../contract/settings.ts';
+import type { StoredCluster } from './records.ts';
+
+type Applied = NonNullable<StoredCluster['lastApplied']>;
+type WithSettings = Configured & Pick<StoredCluster, 'lastApplied' | 'pendingSettings'>;
+
+function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured): Applied {
+  return { heartbeatMs, electionTimeoutMs, settings };
+}
+
+/** An apply or an abandonment removes only `lastApplied`, which makes the notes void. */
+function notesOf({ lastApplied, pendingSettings }: WithSettings) {
+  return (lastApplied && pendingSettings) ?? { shared: [], conflicts: [] };
+}
+
+/** A change that was taken back is not pending. A value that the operator saves again is no conflict any more. */
+export function reconfigured(cluster: StoredCluster, wanted: Applied): StoredCluster {
+  const { lastApplied = configuredOf(cluster) } = cluster;
+  if (isDeepStrictEqual(wanted, lastApplied))
+    return { ...cluster, ...wanted, lastApplied: undefined, pendingSettings: undefined };
+  const changed: readonly string[] = changedNames(cluster, wanted);
+  const { shared, conflicts } = notesOf(cluster);
+  const isKept = (name: string) => !changed.includes(name);
+  const pendingSettings = { shared: shared.filter(isKept), conflicts: conflicts.filter(isKept) };
+  return { ...cluster, ...wanted, lastApplied, pendingSettings };
+}
+
+/** The settings of a newer record, with the values that were saved on this console and are not applied yet. */
+export function withOwnSettings(recorded: WithSettings, here: WithSettings | null): WithSettings {
+  const applied = recorded.lastApplied ?? configuredOf(recorded);
+  const before = here?.lastApplied ?? here ?? recorded;
+  const notes = notesOf(here ?? recorded);
+  const differing = changedNames(here ?? recorded, recorded);
+  const own = changedNames(before, here ?? recorded).filter((name) => !notes.shared.includes(name));
+  const kept = own.filter((name) => differing.includes(name));
+  const values = Object.fromEntries(kept.map((name) => [name, valuesOf(here ?? recorded)[name]]));
+  const wanted = kept.length === 0 ? recorded : configuredFrom({ ...valuesOf(recorded), ...values });
+  const { heartbeatMs, electionTimeoutMs, settings } = wanted;
+  if (changedNames(applied, wanted).length === 0)
+    return { heartbeatMs, electionTimeoutMs, settings, lastApplied: undefined, pendingSettings: undefined };
+  const changedThere = changedNames(before, recorded);
+  const pendingSettings = {
+    shared: changedNames(applied, recorded).filter((name) => !own.includes(name)),
+    conflicts: kept.filter((name) => changedThere.includes(name) || notes.conflicts.includes(name)),
+  };
+  return { heartbeatMs, electionTimeoutMs, settings, lastApplied: applied, pendingSettings };
+}
+
+function configuredFrom({ heartbeatMs, electionTimeoutMs, ...settings }: ReturnType<typeof valuesOf>): Applied {
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
+  return { heartbeatMs, electionTimeoutMs, settings: clusterSettingsSchema.parse(Object.fromEntries(given)) };
+}
+
+/** null: no setting that waits for an apply was changed by another console after it was saved here. */
+export function saySettingsConflict(cluster: WithSettings): string | null {
+  const { lastApplied = cluster } = cluster;
+  const names = changedNames(lastApplied, cluster).filter((name) => notesOf(cluster).conflicts.includes(name));
+  if (names.length === 0) return null;
+  const say = (configured: Configured) => listed(names.map((name) => sayConfigured(name, configured)));
+  return `Settings conflict: this console saved ${say(cluster)}, but another console has changed that since, and the last applied value is ${say(lastApplied)}. Apply the plan to use this console's value, or abandon the change to discard it.`;
+}

@@ -1,0 +1,222 @@
+/** A console takes the changes of another from the hosts, without being told to. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect } from 'vitest';
+import type { AlertChange } from '../../../../../electron/contract/alerts.ts';
+import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
+import { type ClusterRecord, signRecord } from '../../../../../electron/engine/changes/record/cluster-record.ts';
+import { LOCK_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
+import { printed } from '../../../../fixtures/engine/printed.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const why = null;
+const MIB = 2 ** 20;
+
+/** It has the key, and its own names for the hosts. */
+async function secondConsole(ann: Desk, stage: Stage, hosts = [1, 2, 3, 4, 5]): Promise<Desk> {
+  const passphrase = 'a simulated passphrase';
+  const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+  const bob = await stage.newConsole(hosts, 'b');
+  await bob.calls.clusters.importKeys({ sealed, passphrase });
+  await bob.adopt();
+  await bob.whole();
+  return bob;
+}
+
+/** What a command sees. */
+async function current({ calls, clusterId }: Desk) {
+  const { clusters, fromMemory } = await calls.fleet.get({ follow: clusterId });
+  return { ...clusters[0]!, isFromMemory: fromMemory?.includes(clusterId) };
+}
+
+const alert = (desk: Desk, ...changes: AlertChange[]) =>
+  desk.done(desk.calls.alerts.change({ clusterId: desk.clusterId, changes, why }));
+const receiver = (name: string): AlertChange => ({
+  kind: 'add',
+  receiver: { kind: 'webhook', name, url: `https://${name}.example/secret` },
+});
+
+async function configure(desk: Desk, settings: SettingsChange) {
+  const { clusterId, heartbeatMs, electionTimeoutMs } = await current(desk);
+  await desk.calls.clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs, settings });
+}
+
+async function replace(desk: Desk, from: number, to: number) {
+  const { nodeId, name } = await desk.nodeOn(from);
+  const place = { hostId: desk.hostId(to), dataFolder: null, peerPort: null, clientPort: null };
+  return desk.changeMembers({ kind: 'replace', clusterId: desk.clusterId, nodeId, ...place }, name);
+}
+
+const endpointsAt = async ({ calls, clusterId }: Desk) => (await calls.clusters.access({ clusterId })).endpoints;
+const keyFile = ({ stateDir, clusterId }: Desk, name: string) => join(stateDir, 'clusters', clusterId, name);
+
+describe('a console follows', () => {
+  story('receivers, silences and members, whether it was open or closed', async (ann, stage) => {
+    await alert(ann, receiver('old'));
+    const [open, closed] = [await secondConsole(ann, stage), await secondConsole(ann, stage)];
+    closed.close();
+    await alert(ann, { kind: 'remove', name: 'old' }, receiver('new'), { kind: 'silence', hostId: null, forMs: 1e9 });
+    await ann.done(replace(ann, 3, 4));
+    await closed.reopen();
+    for (const bob of [open, closed]) {
+      const { alerts } = await bob.view(
+        ({ nodes, leaving }) => leaving.length === 0 && nodes.length === 3 && nodes[2]?.hostId === bob.hostId(4),
+      );
+      expect(alerts).toMatchObject({ receivers: [{ name: 'new' }], silences: [{ host: null }] });
+      expect(await endpointsAt(bob)).toEqual(await endpointsAt(ann));
+      await bob.whole();
+      await expectNothingToApply(bob);
+    }
+  });
+
+  story(
+    'an operation while it runs, after its console was killed, and when another has finished it',
+    async (ann, stage) => {
+      const bob = await secondConsole(ann, stage);
+      await ann.reaches('Catch up', replace(ann, 3, 4));
+      ann.close();
+      const running = await bob.view(({ change }) => change?.state === 'running');
+      expect(running.unfinished).toEqual([]);
+      await sleep(LOCK_SECONDS * 1000);
+      const { remedies } = await bob.view(({ unfinished }) => unfinished.length > 0);
+      expect(remedies?.[0]).toMatchObject({ kind: 'replaceNode', node: 'node-3', host: 'b-4' });
+      await bob.done(replace(bob, 3, 4));
+      await ann.reopen();
+      expect(await current(ann)).toMatchObject({ unfinished: [], leaving: [] });
+      await expectNothingToApply(ann);
+    },
+  );
+
+  story('a cluster that has left all the hosts that it knew it on', async (ann, stage) => {
+    await ann.done(
+      ann.changeMembers({ kind: 'remove', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(3)).nodeId }, 'node-3'),
+    );
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await ann.done(replace(ann, 1, 4));
+    await ann.done(replace(ann, 2, 5));
+    await bob.reopen();
+    expect((await current(bob)).nodes.map(({ hostId }) => hostId)).toEqual([bob.hostId(4), bob.hostId(5)]);
+  });
+
+  story('the certificates of a node whose host was away when it took the record', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await ann.done(ann.rotate());
+    stage.refuseSsh([3]);
+    await bob.reopen();
+    await current(bob);
+    stage.refuseSsh([]);
+    await bob.reopen();
+    await expectNothingToApply(bob);
+  });
+
+  story('the duties that the record names, and not a later revision that one host claims', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await alert(ann, receiver('real'));
+    const { files } = stage.host(2);
+    const path = `${stage.place.node((await ann.nodeOn(2)).nodeId).configDir}/duties.json`;
+    files.write(
+      path,
+      (files.text(path) ?? '').replaceAll('real', 'forged').replace(/"revision": ?\d+/, '"revision":99'),
+    );
+    await bob.reopen();
+    expect((await current(bob)).alerts?.receivers).toMatchObject([{ name: 'real' }]);
+  });
+
+  story('from memory if no host answers, and says so', async (ann, stage) => {
+    expect(await current(ann)).toMatchObject({ isFromMemory: false });
+    stage.powerOff(1, 2, 3);
+    await ann.reopen();
+    expect(await current(ann)).toMatchObject({ isFromMemory: true, name: 'main' });
+  });
+});
+
+describe('settings that are saved but not applied', () => {
+  story('are kept beside the changes of another console, also by an adoption', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await configure(bob, { quotaBytes: 64 * MIB });
+    await configure(ann, { maxTxnOps: 256 });
+    await ann.done(ann.apply());
+    await bob.adopt();
+    const { settings, lastApplied, unfinished } = await current(bob);
+    expect(settings).toMatchObject({ quotaBytes: 64 * MIB, maxTxnOps: 256 });
+    expect([lastApplied?.settings?.quotaBytes, lastApplied?.settings?.maxTxnOps]).toEqual([undefined, 256]);
+    expect(unfinished).toEqual([]);
+  });
+
+  story('show a conflict until they are applied or abandoned', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await configure(bob, { quotaBytes: 64 * MIB });
+    await configure(ann, { quotaBytes: 128 * MIB });
+    await ann.done(ann.apply());
+    await current(bob);
+    await ann.done(ann.restart());
+    const conflict = expect.stringMatching(/conflict: this console saved quota 64MiB, .* quota 128MiB/);
+    expect((await current(bob)).unfinished).toEqual([conflict]);
+    expect((await bob.plan()).warnings).toContainEqual(conflict);
+    await bob.done(bob.abandon());
+    expect(await current(bob)).toMatchObject({ settings: { quotaBytes: 128 * MIB }, unfinished: [] });
+    await expectNothingToApply(bob);
+  });
+});
+
+describe('a console stays behind, and changes nothing', () => {
+  story('while the record names a host that it does not know', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage, [1, 2, 3]);
+    await ann.done(replace(ann, 3, 4));
+    const behind = await current(bob);
+    expect(behind.unfinished).toEqual([expect.stringMatching(/This console is behind: .* node-4 is on host-4/)]);
+    expect(printed(behind.wayOut)).toMatch(/synod cluster adopt --host b-[12] --cluster main/);
+    expect((await bob.calls.fleet.get()).hosts).toHaveLength(3);
+    const refusal = { data: { kind: 'behind', remedies: [{ kind: 'adoptCluster' }] } };
+    await expect(bob.restart()).rejects.toMatchObject(refusal);
+    await expect(configure(bob, { maxTxnOps: 256 })).rejects.toMatchObject(refusal);
+    expect(await bob.plan()).toMatchObject({ hash: null, refusals: [saying('This console is behind')] });
+
+    await ann.done(ann.act('nodeStop', 1));
+    stage.powerOff(4);
+    await bob.done(bob.act('nodeStart', 1));
+    stage.powerOn(4);
+    await bob.adopt();
+    expect((await current(bob)).unfinished).toEqual([]);
+  });
+
+  story('only until that host is added', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage, [1, 2, 3]);
+    await ann.done(replace(ann, 3, 4));
+    await bob.view(({ remedies }) => remedies?.[0]?.kind === 'adoptCluster');
+    await bob.addHosts([4], 'b');
+    await bob.whole();
+    await expectNothingToApply(bob);
+  });
+
+  story('while the nodes trust a new CA, although the known one has signed the record', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    const trusted = readFileSync(keyFile(bob, 'ca.pem'), 'utf8');
+    await ann.done(ann.rotate({ authority: true, hold: true }));
+    expect((await current(bob)).unfinished).toEqual([saying('The nodes trust the CA SHA256:')]);
+    expect(readFileSync(keyFile(bob, 'ca.pem'), 'utf8')).toBe(trusted);
+    await bob.adopt();
+    expect((await current(bob)).unfinished).toEqual([saying('the new key is not on this computer')]);
+  });
+
+  story('if a later release has written the record', async (ann, stage) => {
+    const path = stage.place.clusterRecord(ann.clusterId);
+    const { signature: _, ...record } = JSON.parse(stage.host(1).files.text(path) ?? '') as ClusterRecord & {
+      signature: unknown;
+    };
+    const [certificate = '', key = ''] = ['ca.pem', 'ca.key'].map((name) => readFileSync(keyFile(ann, name), 'utf8'));
+    const later = { ...record, formatVersion: 99 as 3, sequence: record.sequence + 1 };
+    stage.host(1).files.write(path, signRecord(later, { certificate, key }));
+    expect((await current(ann)).unfinished).toEqual([
+      expect.stringMatching(/behind: a later release .* Upgrade Synod/),
+    ]);
+    await expect(ann.restart()).rejects.toMatchObject({ data: { kind: 'behind' } });
+    await ann.done(ann.act('nodeStop', 1));
+  });
+});
