@@ -8,6 +8,7 @@ import { quorumOf } from '../../../cluster-node/shared/judgement/quorum.ts';
 import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
 import { FormerQuorum } from '../../../cluster-node/server/members/former-quorum.ts';
 import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
+import { followRecord } from '../../../electron/engine/changes/adoption/follow-record.ts';
 import { fenceData } from '../../../electron/engine/changes/generations/fence.ts';
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroy } from '../../../electron/engine/changes/install/cluster/removal.ts';
@@ -87,6 +88,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap(findNode, (real) => async (parts, member, search) => ({ ...(await real(parts, member, search)), disks: [] })),
     swap(findRemains, (real) => (parts, cluster, look) => real(parts, cluster, { ...look, isStopped: true })),
   ],
+  recordsNotFollowed: () => [swap(followRecord, () => async () => undefined)],
   settingsUnchecked: () => [swap(settingRefusals, () => () => [])],
   progressIgnored: () => [swapProperty(WorkWatch.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],

@@ -2,24 +2,27 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
+import { AbsentOperator } from './absent-operator.ts';
 import type { Checks } from './checks.ts';
 import { drawCommand, type Theme } from './commands.ts';
 import { type Backup, backUp, recover } from './data-orders.ts';
 import { drawHabits, type Habits } from './habits.ts';
 import { Incident } from './incident.ts';
 import type { Opening } from './openings.ts';
-import { type Mishaps, Operator, type Point } from './operator.ts';
+import { type Mishaps, Operator, type Point, shareKey } from './operator.ts';
 import { differsBy, type Order, type Seat } from './order.ts';
 import * as order from './orders.ts';
 import { orderFor, remediesIn } from './remedies.ts';
 import { watchVerdicts } from './verdicts.ts';
-import { CLUSTER, type World } from './world.ts';
+import type { World } from './world.ts';
 import { CALM_MS, withShortGap } from './write-gap.ts';
 
 const SETTLE_MS = 4000;
 const MOST_IN_VAIN = 16;
 const MOST_REMEDIES = 32;
-const PASSPHRASE = 'a simulated passphrase';
+/** The share of seeds with an absent operator, and the chance that she returns after a command. */
+const ABSENT = 0.5;
+const RETURNS = 0.4;
 
 export class Day {
   readonly #world: World;
@@ -28,6 +31,7 @@ export class Day {
   readonly #first: Operator;
   readonly #creation: Order;
   readonly #habits: Habits;
+  readonly #absent: AbsentOperator | null;
   #backup: Backup;
 
   constructor(world: World, checks: Checks, theme: Theme) {
@@ -38,6 +42,7 @@ export class Day {
     this.#creation = order.create(world.names.slice(0, -1));
     this.#backup = { path: join(world.folder, 'backup'), orderedAtMs: 0 };
     this.#habits = drawHabits(theme, world.random);
+    this.#absent = world.random.chance(ABSENT) ? new AbsentOperator(world, checks) : null;
   }
 
   async play(): Promise<void> {
@@ -54,14 +59,19 @@ export class Day {
     await this.#mend();
     this.#backup = { ...this.#backup, orderedAtMs: this.#world.scheduler.nowMs };
     await this.#playOrder(this.#first, backUp(this.#backup), {});
+    await this.#absent?.adopt(this.#first);
     const { opening } = this.#habits;
     if (opening !== undefined) await this.#open(opening);
     else if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
-    for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--)
+    for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--) {
       if (!this.#checks.hasTwoClusters) await this.#round();
+      if (random.chance(RETURNS)) await this.#absent?.compare();
+    }
     this.#world.calmDown();
     await this.#mend();
+    await this.#absent?.compare();
+    this.#absent?.close();
     this.#checks.checkWrites();
     if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
     this.#checks.checkLock();
@@ -74,6 +84,7 @@ export class Day {
 
   close(): void {
     for (const operator of this.#operators) operator.close();
+    this.#absent?.close();
   }
 
   async #open(opening: Opening): Promise<void> {
@@ -268,11 +279,7 @@ export class Day {
     const second = new Operator('bob', { world: this.#world, checks: this.#checks });
     this.#operators.push(second);
     await second.addHosts();
-    const clusterId = (await this.#first.look()).found?.clusterId ?? CLUSTER;
-    const { sealed } = await this.#first.use((calls) =>
-      calls.clusters.exportKeys({ clusterId, passphrase: PASSPHRASE }),
-    );
-    await second.use((calls) => calls.clusters.importKeys({ sealed, passphrase: PASSPHRASE }));
+    await shareKey(this.#first, second);
     await second.give(order.adopt());
   }
 }

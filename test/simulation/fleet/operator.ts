@@ -234,6 +234,13 @@ export class Operator {
   }
 }
 
+export async function shareKey(from: Operator, to: Operator): Promise<void> {
+  const passphrase = 'a simulated passphrase';
+  const clusterId = (await from.look()).found?.clusterId ?? CLUSTER;
+  const { sealed } = await from.use((calls) => calls.clusters.exportKeys({ clusterId, passphrase }));
+  await to.use((calls) => calls.clusters.importKeys({ sealed, passphrase }));
+}
+
 export async function seatAt(calls: Calls): Promise<Seat> {
   const { hosts, clusters } = await calls.fleet.get();
   const found = clusters.find(({ name }) => name === CLUSTER) ?? null;

@@ -10,6 +10,7 @@ export type Invariant =
   | 'a stopped node stays stopped'
   | 'the remedies lead to a serving cluster'
   | 'the verdict is what clients see'
+  | 'every console gives the same answers'
   | 'no command fails for slowness'
   | 'every command ends'
   | 'no internal error';

@@ -1,0 +1,142 @@
+/** An operator who adopts the cluster early and never changes it. Whenever she returns, a new console must agree with hers. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ORPCError } from '@orpc/server';
+import type { Action } from '../../../electron/contract/actions.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { certificatesIn } from '../../../electron/engine/state/certificates/certificates.ts';
+import type { Checks } from './checks.ts';
+import { Operator, shareKey } from './operator.ts';
+import type { Seat } from './order.ts';
+import { adopt } from './orders.ts';
+import type { World } from './world.ts';
+
+/** Two consoles never look at the same instant, so only a difference that lasts counts. */
+const ATTEMPTS = 5;
+const ATTEMPT_MS = 4000;
+
+export class AbsentOperator {
+  readonly #world: World;
+  readonly #checks: Checks;
+  readonly #operator: Operator;
+  /** Her console stays open, instead of starting anew at each return. */
+  readonly #keepsWatching: boolean;
+  /** The CAs that the nodes trusted when she last adopted the cluster. */
+  #authorities = '';
+  #returns = 0;
+
+  constructor(world: World, checks: Checks) {
+    this.#world = world;
+    this.#checks = checks;
+    this.#operator = new Operator('cy', { world, checks });
+    this.#keepsWatching = world.random.chance(0.25);
+  }
+
+  async adopt(owner: Operator): Promise<void> {
+    await this.#operator.addHosts();
+    if (this.#world.random.chance(0.7)) await shareKey(owner, this.#operator);
+    await this.#adopt(null);
+    if (!this.#keepsWatching) this.close();
+  }
+
+  close(): void {
+    this.#operator.close();
+  }
+
+  /** With a host away, the two consoles may rightly know different things. */
+  async compare(): Promise<void> {
+    const [world, checks] = [this.#world, this.#checks];
+    if (!world.isWhole || checks.hasTwoClusters) return;
+    const newcomer = new Operator(`dee-${++this.#returns}`, { world, checks });
+    const fromMs = world.scheduler.nowMs;
+    const difference = await this.#differenceTo(newcomer).catch((error: unknown) => {
+      if (error instanceof ORPCError && !world.isUnchangedSince(fromMs)) return null;
+      throw error;
+    });
+    if (difference !== null && world.isUnchangedSince(fromMs) && !checks.hasTwoClusters)
+      world.story.fail('every console gives the same answers', difference);
+    newcomer.close();
+    if (!this.#keepsWatching) this.close();
+  }
+
+  async #differenceTo(newcomer: Operator): Promise<string | null> {
+    const returned = this.#operator;
+    await Promise.all([returned.look(), newcomer.addHosts()]);
+    if ((await newcomer.give(adopt())).state !== 'succeeded') return null;
+    let difference: string | null = null;
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      await sleep(ATTEMPT_MS);
+      const [{ found }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
+      // A destroyed cluster may have been created again under its name.
+      if (found === null || found.clusterId !== adopted?.clusterId) return null;
+      const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
+      // Only a person may make a console trust another CA.
+      if (remedy !== undefined && this.#authorities !== this.#trustedNow()) {
+        this.#world.story.count('adoptions of a new CA');
+        await this.#adopt(remedy.authority ?? null);
+        difference = `cy was told to adopt: ${found.unfinished.join(' ')}`;
+        continue;
+      }
+      if (found.keys?.authorityKey !== adopted.keys?.authorityKey) await shareKey(returned, newcomer);
+      const [hers, his] = await Promise.all([answersOf(returned), answersOf(newcomer)]);
+      this.#world.story.count('comparisons of two consoles');
+      const name = Object.keys(hers).find((one) => hers[one] !== his[one]);
+      if (name === undefined) return null;
+      difference = `${name}: cy has ${hers[name]}, and ${newcomer.name} has ${his[name]}`;
+    }
+    return difference;
+  }
+
+  async #adopt(authority: string | null): Promise<void> {
+    if ((await this.#operator.give(adopt(authority))).state === 'succeeded') this.#authorities = this.#trustedNow();
+  }
+
+  #trustedNow(): string {
+    const lists = this.#world.hosts.all.flatMap(({ files, services }) =>
+      services.nodeIdsIn('home').map((nodeId) => files.text(`${services.place('home').node(nodeId).tlsDir}/ca.pem`)),
+    );
+    return [...new Set(lists.map((text) => certificatesIn(text ?? '').join()))].toSorted().join();
+  }
+}
+
+/** The status, the plan and the refusals of some commands, with names in place of the console's own ids. */
+async function answersOf(operator: Operator): Promise<Record<string, string>> {
+  const seat = await operator.look();
+  const { found, hosts } = seat;
+  const answers = found && { ...statusOf(found), ...(await operator.use(() => previewsOf(seat, found))) };
+  const named = (_: string, value: unknown) => hosts.find(({ hostId }) => hostId === value)?.name ?? value;
+  return Object.fromEntries(Object.entries(answers ?? {}).map(([name, one]) => [name, JSON.stringify(one, named)]));
+}
+
+function statusOf({ health, nodes, quorum, backups, ...cluster }: ClusterView) {
+  const { lifecycle, generationNumber, heartbeatMs, electionTimeoutMs, settings, lastApplied } = cluster;
+  return {
+    configuration: { lifecycle, generationNumber, heartbeatMs, electionTimeoutMs, settings, lastApplied },
+    members: nodes.map(({ name, hostId, address, standing, dataFolder }) => [
+      name,
+      hostId,
+      address,
+      standing,
+      dataFolder,
+    ]),
+    leaving: cluster.leaving,
+    alerts: cluster.alerts,
+    backups: backups?.settings,
+    unfinished: [cluster.unfinished, cluster.remedies],
+    health: [health.level, health.headline, quorum],
+  };
+}
+
+async function previewsOf({ calls, hosts }: Seat, { clusterId, nodes }: ClusterView) {
+  const [{ nodeId = '' } = {}, { hostId = '' } = {}] = [nodes[0], hosts.at(-1)];
+  const refusalsOf = async (preview: Promise<{ refusals: readonly string[] }>) => (await preview).refusals;
+  const act = (action: Action) => refusalsOf(calls.actions.preview(action));
+  const place = { clusterId, hostId, dataFolder: null, peerPort: null, clientPort: null };
+  const [plan, stop, abandon, remove, add] = await Promise.all([
+    calls.clusters.plan({ clusterId }),
+    act({ kind: 'nodeStop', clusterId, nodeId }),
+    act({ kind: 'abandon', clusterId }),
+    refusalsOf(calls.clusters.previewMembers({ kind: 'remove', clusterId, nodeId })),
+    refusalsOf(calls.clusters.previewMembers({ kind: 'add', ...place })),
+  ]);
+  return { plan: [plan.refusals, plan.puts, plan.changes], stop, abandon, remove, add };
+}
