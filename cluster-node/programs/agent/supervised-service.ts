@@ -85,7 +85,7 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   if (node) {
     const reason =
       'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
-    return { ...absent, state: 'running', pid: node.pid, reason };
+    return { ...absent, state: 'running', pid: node.pid, reason, isUnsupervised: true };
   }
   const supervisor = await readRecord(folder.nodeDir, 'supervisor');
   // A supervisor records its pid before it listens, and removes the record after it has closed its socket.

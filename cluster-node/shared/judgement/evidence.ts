@@ -77,6 +77,8 @@ export interface NodeEvidence {
   readonly shortage?: Shortage | undefined;
   /** The longest recent pause of its event loop. */
   readonly pauseMs?: number | undefined;
+  /** It runs without its supervisor. */
+  readonly isUnsupervised?: boolean | undefined;
   /** It reports again after its process stood still. */
   readonly hasStoodStill?: boolean;
   /** An injected fault pauses it, ends it or blocks its disk. */

@@ -15,7 +15,7 @@ type Node =
   | Absence
   | (Partial<NodeReport> &
       Partial<
-        Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs'>
+        Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs' | 'isUnsupervised'>
       >);
 
 /** The first node leads, and each hears those that report. */
@@ -141,6 +141,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   alarm: [third(under('snapshotFailed')), 'warn Fine, but node-3 raises an alarm.'],
   nodeStarved: [third({ slowSyncMs: 80, shortage: 'cpu', pauseMs: 90 }), 'warn Fine, but node-3 keeps stalling.'],
   diskSlow: [third({ slowSyncMs: 80 }), 'warn Fine, but node-3 has a slow disk.'],
+  nodeUnsupervised: [third({ isUnsupervised: true }), 'warn Fine, but node-3 has no supervisor.'],
   nodeUnwatched: [
     [{ hears: [2, 3] }, 'unreachable', 'frozen'],
     'warn Fine, but node-2 and node-3 do not respond to this console.',

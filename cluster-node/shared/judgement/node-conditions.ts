@@ -277,6 +277,17 @@ export const nodeConditions = {
     diagnosis: ['diskSlow', 'warn'],
     explains: ['stalled', 'timedOut'],
   },
+  nodeUnsupervised: {
+    rule: ofNode(
+      ({ report, isUnsupervised }) => report && isUnsupervised && quoted('Nothing would restart it after a crash.'),
+    ),
+    health: 'warn',
+    says: ['has no supervisor', 'had no supervisor'],
+    advice: ({ nodes }) => `Start ${nodes}. That starts a new supervisor, and does not interrupt a running node.`,
+    remedies: ['startNode'],
+    diagnosis: ['alarm', 'warn'],
+    ifPlanned: 'expected',
+  },
   nodeUnwatched: {
     rule: ofNode(
       ({ memberSlot }, { quorum }) =>

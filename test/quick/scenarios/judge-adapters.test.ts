@@ -164,6 +164,10 @@ const examples: Record<ConditionName, Example> = {
       sample: { slowSyncMs: 3000, fsyncLatency: { p50Ms: 3000, p99Ms: 3000, count: 1 } },
     }),
   },
+  nodeUnsupervised: {
+    nodes: third({ service: { isUnsupervised: true } }),
+    gaps: { record: LASTS, nodes: 'Only the agent sees the supervisor. After a crash, the peers raise `nodeSilent`.' },
+  },
   nodeUnwatched: { nodes: third({ ...unheard, isHeard: true }) },
   hostBad: {
     nodes: [

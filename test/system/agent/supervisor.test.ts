@@ -171,7 +171,7 @@ it('survives the death of its supervisor and is watched by the next one: never t
     const now = agent.latest(nodeId);
     return answeringPid() && now?.service.reason ? now : null;
   });
-  expect(orphan).toMatchObject({ service: { state: 'running', pid }, node: { pid } });
+  expect(orphan).toMatchObject({ service: { state: 'running', pid, isUnsupervised: true }, node: { pid } });
   expect(orphan.service.reason).toMatch(/its supervisor is gone/);
 
   expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running', pid, reason: null });

@@ -126,3 +126,10 @@ it('finds the verb of a stored step, and the address in the audit', () => {
   expect(['Start', 'Restart node', 'Stop node'].map(verbIn)).toEqual(['start', 'start', undefined]);
   expect(addedAddressIn('ops@db1.example.org, port 22')).toBe('db1.example.org');
 });
+
+it('a running node is unsupervised if an earlier agent says so', () => {
+  const service = { nodeId: 'n-aaaaaaaa', state: 'running', pid: 7, restarts: 0 };
+  const reason = 'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
+  expect(serviceStateSchema.parse({ ...service, reason }).isUnsupervised).toBe(true);
+  expect(serviceStateSchema.parse({ ...service, reason: null }).isUnsupervised).toBeUndefined();
+});

@@ -35,6 +35,14 @@ export function withExitReason<Told extends { exitReason?: ExitReason | undefine
   return code === undefined ? told : { ...told, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
 }
 
+/** For the state of a node's service. */
+export function withSupervision<Told extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
+  told: Told,
+): Told {
+  const isSaid = told.isUnsupervised === undefined && told.reason?.startsWith('its supervisor is gone');
+  return isSaid ? { ...told, isUnsupervised: true } : told;
+}
+
 /** For the leader's answer to a node that passed on a change of the members. */
 export function changeRefusalIn(reason: string): ChangeRefusal {
   return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';

@@ -8,7 +8,7 @@ import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
 import { clientsSampleSchema } from '../clients/client-calls.ts';
 import { devicesSchema } from '../host/devices.ts';
-import { alarmKindIn, withExitReason } from './earlier-releases.ts';
+import { alarmKindIn, withExitReason, withSupervision } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { growthSchema } from '../common/growth.ts';
 import { drivesSchema, hardwareSchema } from '../host/hardware.ts';
@@ -255,8 +255,10 @@ export const serviceStateSchema = z
     shortage: shortageSchema.optional().catch(undefined),
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
+    /** It runs, but its supervisor has died, so nothing would start it after a crash. */
+    isUnsupervised: z.boolean().optional(),
   })
-  .overwrite((service) => withExitReason(service, service.reason ?? ''));
+  .overwrite((service) => withSupervision(withExitReason(service, service.reason ?? '')));
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
 /** One second on one host. `capturedAtUnixMs` is the host's own clock. */

@@ -142,7 +142,7 @@ function linesOf(agreed: PlanRecord | null): ApplyLines {
   return {
     install: ifPending(['create', 'update', 'remove'], 'update the files on all hosts in parallel'),
     start: [
-      ...ifPending(['start'], 'start the nodes that are not running'),
+      ...ifPending(['start'], 'start the nodes that need a start'),
       ...ifPending(['restart'], 'restart the nodes that need a restart, one at a time, with the leader last'),
     ],
   };

@@ -28,6 +28,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
     shortage: member.service?.shortage ?? sample?.slowSyncShortage ?? (sample?.host?.isBusy ? 'cpu' : undefined),
     pauseMs: sample?.slowSyncPauseMs ?? sample?.eventLoopLagMs ?? undefined,
+    isUnsupervised: member.service?.isUnsupervised,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };
 }

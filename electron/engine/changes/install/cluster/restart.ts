@@ -70,13 +70,13 @@ function headOf(cluster: StoredCluster) {
   return { kind: 'clusterRestart', title: `Restart ${cluster.name}`, cluster, lock: 'majority', touches } as const;
 }
 
-/** A restart must not apply a plan on the way. */
+/** A restart must not apply a plan on the way. It does replace a missing supervisor. */
 const refusePending: RolloutStep = {
   title: 'Refuse pending changes',
   risk: 'none',
   run({ cluster, hosts }) {
     const pending = hosts
-      .filter(({ looked }) => looked.steps.length > 0)
+      .filter(({ looked }) => looked.steps.some(({ onlySupervises }) => !onlySupervises))
       .map(({ desired, looked }) => ({
         ...desired,
         needsOnlyStart: looked.steps.every(({ change }) => change === 'start'),

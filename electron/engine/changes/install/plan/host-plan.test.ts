@@ -3,6 +3,7 @@ import { canonicalJson } from './canonical-json.ts';
 import { type GoneInput, goneFromHost, residueIn } from './gone.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
+import { parseObserved } from './observed-host.ts';
 import { plannedOnHost, whatChanged } from './plan-record.ts';
 import { undoOf } from './undo.ts';
 
@@ -74,6 +75,18 @@ describe.each(places)('a plan in the %s place', (place) => {
     expect(residueIn(gone(place, host, at), host)).toEqual(expect.arrayContaining(left));
     host.carryOut(planHost(goneFromHost(gone(place, host, at)), host));
     expect([...host.entries.keys()].filter((path) => path.includes('synod'))).toEqual([]);
+  });
+
+  it('gives a running node a new supervisor, and restarts it only if its files change', () => {
+    const host = new HostUnderTest();
+    host.carryOut(planHost(desired(place), host));
+    for (const [name, service] of parseObserved(`s\t${nodeId}\torphan\tno\t1000`, 'ops').services)
+      host.services.set(name, service);
+    expect(planHost(desired(place), host)).toMatchObject([
+      { change: 'start', onlySupervises: true, why: 'it is running, but needs a new supervisor' },
+    ]);
+    host.digests.set(placeOf(place).node(nodeId).config, 'another');
+    expect(planHost(desired(place), host).map(({ change }) => change)).toEqual(['update', 'restart']);
   });
 
   it('has systemd forget a node that failed before it was removed', () => {

@@ -19,6 +19,8 @@ export interface HostStep {
   readonly why: string;
   /** For `setAside`: the folder that the data goes to. */
   readonly to?: string;
+  /** For a `start`: the node is running, and only its supervisor is started. */
+  readonly onlySupervises?: true;
 }
 
 /** Steps in the order in which they are executed. */
@@ -190,6 +192,8 @@ function serviceStep(
       why: `it was started before these files changed: ${newer.map(targetOf).join(', ')}`,
     };
   if (service.needsReload) return { change: 'restart', diff: null, why: 'its unit was changed since it was started' };
+  if (service.isUnsupervised)
+    return { change: 'start', diff: null, why: 'it is running, but needs a new supervisor', onlySupervises: true };
   return null;
 }
 

@@ -16,9 +16,11 @@ export interface ObservedEntry {
 }
 
 export interface ObservedService {
-  /** The node's unit is active, or its supervisor is running. */
+  /** The node's unit is active, or the node or its supervisor is running. */
   readonly isRunning: boolean;
-  /** Any process of the node is running, even without a supervisor. */
+  /** The node is running, but its supervisor is not. */
+  readonly isUnsupervised?: true;
+  /** Any process of the node is running, even one that is being stopped. */
   readonly hasProcess: boolean;
   /** systemd reports the unit as failed. It also does that if the unit's file is missing. */
   readonly hasFailed: boolean;
@@ -73,7 +75,8 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
         nodeId,
         // A unit that is starting or waiting for a restart must not be started again.
         {
-          isRunning: ['active', 'activating', 'reloading'].includes(active),
+          isRunning: ['active', 'activating', 'reloading', 'orphan'].includes(active),
+          ...(active === 'orphan' && { isUnsupervised: true }),
           hasProcess: !['', 'inactive', 'failed'].includes(active),
           hasFailed: active === 'failed',
           needsReload: reload === 'yes',
