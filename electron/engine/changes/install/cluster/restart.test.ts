@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
 import { runsOf } from '../../runner/admission.ts';
-import { restart } from './restart.ts';
-import type { ProvisioningParts } from './rollout.ts';
+import { refusePending, restart } from './restart.ts';
+import type { ProvisioningParts, Rollout } from './rollout.ts';
 
 async function continuedWith(working: ClusterStatus['working']) {
   const storedChanges = [{ kind: 'clusterRestart', done: [nodeIdOf(2), nodeIdOf(3)] }];
@@ -20,4 +20,15 @@ async function continuedWith(working: ClusterStatus['working']) {
 it('a continued restart skips only the restarted nodes that work', async () => {
   expect(await continuedWith([1, 2, 3])).toMatch(/^restart node-1 one after/);
   expect(await continuedWith([1, 2])).toMatch(/^restart node-1 and node-3 one after/);
+});
+
+it('is not refused for a missing supervisor, and calls only a stopped node not running', () => {
+  const check = (step: object, mustStart = false) => {
+    const desired = { member: { name: 'node-2' }, host: { name: 'db2' } };
+    const hosts = [{ desired, mustStart, looked: { steps: [{ change: 'start', ...step }] } }];
+    return () => refusePending.run({ cluster: { name: 'orders' }, hosts } as unknown as Rollout);
+  };
+  expect(check({ resource: { kind: 'service' }, onlySupervises: true })).not.toThrow();
+  expect(check({ resource: { kind: 'service' } }, true)).toThrow('node-2 is not running');
+  expect(check({ resource: { kind: 'timer' } })).toThrow('Changes are pending on db2');
 });

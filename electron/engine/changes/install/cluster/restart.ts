@@ -71,15 +71,15 @@ function headOf(cluster: StoredCluster) {
 }
 
 /** A restart must not apply a plan on the way. It does replace a missing supervisor. */
-const refusePending: RolloutStep = {
+export const refusePending: RolloutStep = {
   title: 'Refuse pending changes',
   risk: 'none',
   run({ cluster, hosts }) {
     const pending = hosts
       .filter(({ looked }) => looked.steps.some(({ onlySupervises }) => !onlySupervises))
-      .map(({ desired, looked }) => ({
+      .map(({ desired, looked, mustStart }) => ({
         ...desired,
-        needsOnlyStart: looked.steps.every(({ change }) => change === 'start'),
+        needsOnlyStart: mustStart && looked.steps.every(({ change }) => change === 'start'),
       }));
     if (pending.length > 0) throw pendingChanges(cluster, pending);
   },
