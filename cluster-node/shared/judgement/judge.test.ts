@@ -15,7 +15,10 @@ type Node =
   | Absence
   | (Partial<NodeReport> &
       Partial<
-        Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs' | 'isUnsupervised'>
+        Pick<
+          NodeEvidence,
+          'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs' | 'isUnsupervised'
+        >
       >);
 
 /** The first node leads, and each hears those that report. */

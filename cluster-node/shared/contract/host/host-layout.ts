@@ -202,6 +202,11 @@ export function packetFaultsOf(nodeId: string) {
   return { folder: `/run/synod_packets-${nodeId}`, tablePrefix: `synod_${nodeId}_` };
 }
 
+/** Keeps needrestart from restarting a node in the system place. */
+export function needrestartOverrideOf(nodeId: string): string {
+  return `/etc/needrestart/conf.d/synod-${nodeId}.conf`;
+}
+
 /** logind keeps this file while the user lingers. */
 export function lingerFileOf(user: string): string {
   return `/var/lib/systemd/linger/${user.replaceAll('\\', '\\\\')}`;

@@ -68,6 +68,7 @@ export const observe = exclusive(observeHost, ({ host, files }, request) => {
       links: mapOf([...own, ...ofKind('link')], (path) => targetOf(files, path)),
       filled: new Set(files.list(dataDir).length > 0 ? [dataDir] : []),
       users: new Map(comment === undefined ? [] : [[SYSTEM_USER, { comment, shell: '/usr/sbin/nologin' }]]),
+      groupMembers: comment === undefined ? [] : [SYSTEM_USER],
       services: servicesOf(host, request, isRemoval),
       firewalls: [],
     },

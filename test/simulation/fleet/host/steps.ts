@@ -2,7 +2,8 @@
 import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { SET_ASIDE_PREFIX, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { type StepsInput, USER_COMMENT } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import type { StepsInput } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { USER_COMMENT } from '../../../../electron/engine/changes/install/host/system-user.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
 import type { Access } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { nameOf } from './files.ts';

@@ -83,7 +83,9 @@ export class HostApply {
 
   /** True if the node is not running but should be. */
   get mustStart(): boolean {
-    return this.looked.steps.some((step) => step.resource.kind === 'service' && step.change === 'start' && !step.onlySupervises);
+    return this.looked.steps.some(
+      (step) => step.resource.kind === 'service' && step.change === 'start' && !step.onlySupervises,
+    );
   }
 
   /** True if the node is running with files that will change. */

@@ -3,7 +3,11 @@
  * running, because commands continue after a broken connection.
  */
 
-import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import {
+  type HostPlace,
+  KNOWN_DISKS_FILE,
+  SYSTEM_USER,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
 import { type BadName, parseBadNames, peerNamesLines } from '../../../hosts/registry/own-address.ts';
@@ -14,6 +18,7 @@ import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import { type Resource, unitsOf } from '../plan/resources.ts';
 import { type Closed, closedFolderLines, parseClosed } from './closed-folder.ts';
+import { groupMembers } from './system-user.ts';
 
 /** A known digest, and the file that it belongs to. */
 export interface KnownDigest {
@@ -88,7 +93,10 @@ const ODD_ENTRY = 'e\t%h/?\t0\t%u\t%g\t%s\t0\n';
 export function observeScript(request: ObserveRequest): string {
   const { place, nodeId, resources, dataDir, known, disks = {}, checked = [], peers = [], mustEnter } = request;
   const { unit, configDir } = place.node(nodeId);
-  const paths = [...new Set([dataDir, ...resources.flatMap((one) => ('path' in one ? [one.path] : []))])];
+  const conditions = resources.flatMap((one) => (one.kind === 'file' ? (one.onlyWith ?? []) : []));
+  const paths = [
+    ...new Set([dataDir, ...conditions, ...resources.flatMap((one) => ('path' in one ? [one.path] : []))]),
+  ];
   const files = resources.flatMap((one) => (one.kind === 'file' ? [one.path] : []));
   const texts = resources.flatMap((one) => (one.kind === 'file' && !one.secret ? [one.path] : []));
   const shipped = resources.flatMap((one) => (one.kind === 'shipped' ? [one.path] : []));
@@ -165,6 +173,7 @@ function systemService(nodeId: string, unit: string): string {
   return `grep '^synod:' /etc/passwd 2>/dev/null | while IFS=: read -r name _ _ _ comment _ shell; do
   printf 'u\\t%s\\t%s\\t%s\\n' "$name" "$comment" "$shell"
 done
+${groupMembers(SYSTEM_USER)} | sed 's/^/g\t/'
 if command -v systemctl >/dev/null 2>&1; then
   active=; reload=; pid=
   for shown in $(systemctl show -p ActiveState -p NeedDaemonReload -p MainPID ${unit} 2>/dev/null); do

@@ -20,6 +20,7 @@ import { parentOf } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import { type Access, type Resource, unitsOf } from '../plan/resources.ts';
 import { fenceLines, type LockFence } from './lock-fence.ts';
+import { addUser, deleteUser } from './system-user.ts';
 
 /** Exit code if a foreign file is in the way. */
 export const NOT_OURS = 73;
@@ -199,7 +200,7 @@ ${asNodeUser(at.place, [parentOf(resource.path)], setAside(resource.path, to ?? 
     case 'noEmptyFolder':
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
-      return `! id -u ${words(resource.name)} >/dev/null 2>&1 || userdel ${words(resource.name)}`;
+      return deleteUser(resource.name);
     case 'socket':
     case 'timer':
       return `systemctl daemon-reload\nsystemctl start ${words(resource.name)}`;
@@ -243,14 +244,6 @@ function endLingering({ path, user }: Extract<Resource, { kind: 'noLinger' }>): 
 for other in "$HOME"/.config/systemd/user/*.wants/* "$HOME"/.config/containers/systemd/*; do [ ! -e "$other" ] || needed=yes; done
 [ $needed = yes ] || ${disable} || sudo -n ${disable} || true
 remove_file ${words(path)}`;
-}
-
-/** Comment of the system user, which identifies it as Synod's. */
-export const USER_COMMENT = 'Synod nodes';
-
-function addUser(name: string, home: string): string {
-  const who = words(name);
-  return `id -u ${who} >/dev/null 2>&1 || useradd --system --user-group --no-create-home --home-dir ${words(home)} --shell "$(command -v nologin || echo /usr/sbin/nologin)" --comment ${words(USER_COMMENT)} ${who}`;
 }
 
 /**

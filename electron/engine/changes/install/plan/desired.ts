@@ -23,6 +23,7 @@ import type { Beginning, StoredCluster } from '../../../state/store/records.ts';
 import { backupSender } from './backup-sender.ts';
 import { drivesTimer } from './drives-timer.ts';
 import { equivalentContacts } from './former-contacts.ts';
+import { needrestartOverride } from './needrestart.ts';
 import { parentOf } from './observed-host.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { storageReader } from './storage-reader.ts';
@@ -129,6 +130,7 @@ function systemResources(input: DesiredInput): Resource[] {
     ...backupSender(member.nodeId, node, input.digest),
     ...storageReader(member.nodeId, node, input.digest),
     ...drivesTimer(member.nodeId, node, input.digest),
+    needrestartOverride(member.nodeId, input.digest),
     ...service(input),
   ];
 }

@@ -7,6 +7,7 @@ import {
   dataDirOn,
   type HostPlace,
   lingerNoteIn,
+  needrestartOverrideOf,
   nodeLayout,
   packetFaultsOf,
   SYSTEM_USER,
@@ -50,7 +51,8 @@ function service({ place, nodeId, kept }: GoneInput): Resource[] {
   const { unit } = place.node(nodeId);
   const folder = parentOf(unit.path);
   const wants = wantsOf(unit);
-  const files = [wants, `${wants}.synod-new`, unit.path, `${unit.path}.synod-new`];
+  const overrides = place.name === 'system' ? [needrestartOverrideOf(nodeId)] : [];
+  const files = [wants, unit.path, ...overrides].flatMap((path) => [path, `${path}.synod-new`]);
   const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
   return [
     { phase: 'Stop node', kind: 'noService', nodeId, unit },

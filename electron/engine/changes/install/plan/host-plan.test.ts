@@ -29,6 +29,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     'brings an empty host to what is wanted, and then to nothing to do (data in %s)',
     (dataFolder) => {
       const host = new HostUnderTest();
+      host.entry('/etc/needrestart/conf.d', 'folder');
       const wanted = desired(place, { dataFolder });
       const steps = planHost(wanted, host);
       expect(steps.map((step) => step.resource)).toEqual(wanted);
@@ -228,4 +229,20 @@ it('makes the login linger for a new node, and gives an installed one its unit o
   const onHost = { config: host.contents.get(config) ?? '', nodeIds: [nodeId] };
   expect(targets({ ...mayLinger, onHost })).toEqual([]);
   expect(targets({ userUnit: true, onHost })).toContain(unit.path);
+});
+
+describe('the system place', () => {
+  it('has an override for needrestart only where that is installed, without a restart, until the node is removed', () => {
+    const host = new HostUnderTest();
+    const overrides = () => [...host.entries.keys()].filter((path) => path.startsWith('/etc/needrestart/conf.d/'));
+    host.carryOut(planHost(desired('system'), host));
+    expect(overrides()).toEqual([]);
+    host.entry('/etc/needrestart/conf.d', 'folder');
+    const steps = planHost(desired('system'), host);
+    expect(steps.map(({ change }) => change)).toEqual(['create']);
+    host.carryOut(steps);
+    expect(overrides()).toEqual([`/etc/needrestart/conf.d/synod-${nodeId}.conf`]);
+    host.carryOut(planHost(goneFromHost(gone('system', host)), host));
+    expect(overrides()).toEqual([]);
+  });
 });

@@ -117,7 +117,8 @@ function sayAccess({ owner, group, mode }: Access): string {
 }
 
 function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
-  const { path, content, digest, secret, access } = resource;
+  const { path, content, digest, secret, access, onlyWith } = resource;
+  if (onlyWith !== undefined && !seen.entries.has(onlyWith)) return null;
   const entry = seen.entries.get(path);
   const is = seen.digests.get(path) ?? null;
   if (entry && digest !== null && is === digest) return accessStep(entry, access, seen);

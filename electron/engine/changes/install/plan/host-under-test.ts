@@ -55,6 +55,7 @@ export class HostUnderTest implements ObservedHost {
   readonly links = new Map<string, string>();
   readonly filled = new Set<string>();
   readonly users = new Map<string, { comment: string; shell: string }>();
+  readonly groupMembers: string[] = [];
   readonly services = new Map<string, ObservedService>();
   readonly firewalls: string[] = [];
   /** Seconds since 1970. */

@@ -46,6 +46,8 @@ export interface ObservedHost {
   /** Folders that are not empty, among those that were checked. */
   readonly filled: ReadonlySet<string>;
   readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
+  /** The users in the group of the system user. */
+  readonly groupMembers: readonly string[];
   /** Nodes by their id, other units by their name. */
   readonly services: ReadonlyMap<string, ObservedService>;
   /** Active firewalls: `firewalld`, `ufw`, `nft`. Empty: none was found. */
@@ -70,6 +72,7 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
     links: byPath('l'),
     filled: new Set(of('n').map(([, path = '']) => path)),
     users: new Map(of('u').map(([, name = '', comment = '', shell = '']) => [name, { comment, shell }])),
+    groupMembers: [...new Set(of('g').map(([, name = '']) => name))],
     services: new Map(
       of('s').map(([, nodeId = '', active = '', reload = '', startedAtUnixSeconds = '', age]) => [
         nodeId,

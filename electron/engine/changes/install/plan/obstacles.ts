@@ -135,12 +135,24 @@ function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacl
 
 function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
   const wanted = desired.find((one) => one.kind === 'user');
-  const user = wanted && observed.users.get(wanted.name);
-  if (!user || /\/(nologin|false)$/.test(user.shell)) return null;
+  if (!wanted) return null;
+  const user = observed.users.get(wanted.name);
+  if (!user) return groupObstacle(wanted.name, observed);
+  if (/\/(nologin|false)$/.test(user.shell)) return null;
   return {
     kind: 'foreignUser',
     message: `A user ${wanted.name} already exists and can log in (shell ${user.shell}), so Synod did not create it.`,
     nextStep: `Check what the user is for (\`getent passwd ${wanted.name}\`). Remove or rename it, or use the home installation mode.`,
+  };
+}
+
+/** The group can read the nodes' keys. An empty one is used as it is. */
+function groupObstacle(name: string, { groupMembers }: ObservedHost): Obstacle | null {
+  if (groupMembers.length === 0) return null;
+  return {
+    kind: 'foreignUser',
+    message: `A group ${name} already exists, and its members (${groupMembers.join(', ')}) could read the node's keys.`,
+    nextStep: `Check what the group is for (\`getent group ${name}\`). Remove its members or rename it, or use the home installation mode.`,
   };
 }
 

@@ -39,6 +39,8 @@ export interface FileResource {
   readonly secret: boolean;
   /** A running node loads it by itself, or does not use it. */
   readonly needsNoRestart?: boolean;
+  /** The file is only needed on a host that has this path. */
+  readonly onlyWith?: string;
 }
 
 export interface ShippedResource {
