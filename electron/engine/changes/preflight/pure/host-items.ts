@@ -49,9 +49,13 @@ export function unreachableItems(host: HostView): CheckItem[] {
   ];
 }
 
-/** Results for a host that accepts the login but then does not answer. */
-export function silentItems({ address, port }: HostView, why: { message: string; nextStep: string }): CheckItem[] {
-  return [pass('reachable', `${address} port ${port} responds`), unknown('everything else', why.message, why.nextStep)];
+/** Results for a host that accepts the login but cannot be examined. It must not pass for a suitable host. */
+export function silentItems(
+  { address, port }: HostView,
+  why: { problem: string; command: string | null; nextStep: string },
+): CheckItem[] {
+  const found = `not checked: ${why.problem}${why.command === null ? '' : ` (command: ${why.command})`}`;
+  return [pass('reachable', `${address} port ${port} responds`), fail('everything else', found, why.nextStep)];
 }
 
 export function checkItems(input: CheckInput): CheckItem[] {

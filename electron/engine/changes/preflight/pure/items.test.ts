@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { parseDrive } from '../../../../../cluster-node/shared/formats/smartctl.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
+import type { HostView } from '../../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { clockItems, medianOffset } from './clock-items.ts';
 import { confinementItems } from './confinement-items.ts';
 import { diskItems, syncLimitsMs } from './disk-items.ts';
+import { silentItems } from './host-items.ts';
 import { linkItem } from './link-items.ts';
 import { systemItems } from './system-items.ts';
 
@@ -214,5 +216,13 @@ describe('judging calls', () => {
       verdict: 'unknown',
     });
     expect(linkItem({ ...link, listener: 'listening', call: null })).toMatchObject({ verdict: 'unknown' });
+  });
+});
+
+it('a host fails if its check was cut off', () => {
+  const why = { problem: 'the script was cut off', command: 'sh -s (preflight)', nextStep: 'Try again.' };
+  expect(silentItems({ address: 'db1', port: 22 } as HostView, why).at(-1)).toMatchObject({
+    verdict: 'fail',
+    found: 'not checked: the script was cut off (command: sh -s (preflight))',
   });
 });
