@@ -9,6 +9,8 @@ import { fleet } from './fleet.ts';
 import { incidents } from './incidents/incidents.ts';
 
 const none: readonly Mark[] = [];
+/** The operations of other consoles are not announced. */
+const ASK_AGAIN_MS = 5000;
 
 export function useMarks(clusterId: string | null): readonly Mark[] {
   // Each mark comes with an operation, or with the start of a node.
@@ -21,7 +23,10 @@ export function useMarks(clusterId: string | null): readonly Mark[] {
     if (occasion !== '') refresh(calls.history.marks);
   }, [occasion]);
   const { data = none } = useQuery(
-    calls.history.marks.queryOptions({ input: clusterId === null ? skipToken : { clusterId } }),
+    calls.history.marks.queryOptions({
+      input: clusterId === null ? skipToken : { clusterId },
+      refetchInterval: ASK_AGAIN_MS,
+    }),
   );
   const known = useStore(incidents);
   return useMemo(() => [...data, ...crashMarks(known, clusterId)], [data, known, clusterId]);

@@ -1,6 +1,7 @@
 /** The audit log: who changed what, when and why. */
 import * as z from 'zod';
 import { call } from './call.ts';
+import { auditSignatureSchema } from './authors.ts';
 import { stepStateSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -15,6 +16,10 @@ export const auditEntrySchema = z.object({
   address: z.string().optional(),
   /** Login and computer of the console. */
   who: z.string(),
+  /** Missing: the entry is not in the log of a cluster's hosts. */
+  signature: auditSignatureSchema.optional(),
+  /** It was read from the hosts, which keep no steps or commands. */
+  isOfOtherConsole: z.literal(true).optional(),
   /** The operator's reason. null: none given. */
   why: z.string().nullable(),
   /** Hash of the plan that was approved. null: none. */
@@ -60,6 +65,8 @@ export const auditQuestionSchema = z.object({
   /** Name of the cluster. null: any. */
   cluster: z.string().nullable().default(null),
   result: auditEntrySchema.shape.result.nullable().default(null),
+  /** Does not ask the hosts first, so the newest entries of other consoles may be missing. */
+  isFromCopy: z.boolean().default(false),
 });
 /** The input type: fields with a default are optional. */
 export type AuditQuestion = z.input<typeof auditQuestionSchema>;

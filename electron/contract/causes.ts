@@ -71,7 +71,7 @@ export const factsSchema = z.object({
   electionTimeoutMs: z.number(),
   /** They begin some minutes before the period, which shows what is usual. */
   nodes: z.array(nodeRecordingSchema),
-  /** What operators did through this console. `kind` is that of the operation. */
+  /** What operators did, on any console. `kind` is that of the operation. */
   acts: z.array(
     z.object({
       kind: z.string(),

@@ -14,6 +14,7 @@ import {
 } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
+import { nodeStopSchema } from './authors.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { cautionSchema, diagnosisSchema, healthSchema, ownChangeSchema, wayOutSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
@@ -189,6 +190,8 @@ export const nodeViewSchema = z.object({
   ]),
   /** Its host does not report, but its peers know that it works. `quorum` counts it. */
   isVouchedFor: z.boolean().optional(),
+  /** Only while it is stopped. Missing: no console has recorded that stop. */
+  stoppedBy: nodeStopSchema.optional(),
   /** How many decided slots it is behind the most advanced node. null: unknown. */
   behindSlots: z.number().int().nullable(),
   /** Its last slot when the leader was sampled, and its lag without the slots that are on their way. Missing: unknown. */

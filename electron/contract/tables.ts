@@ -4,6 +4,7 @@ import type { ListedCertificate } from './access.ts';
 import { certificateName, certificateStates } from './access-words.ts';
 import type { Adoption } from './adoption.ts';
 import type { AuditEntry } from './audit.ts';
+import { sayAuthor } from './authors.ts';
 import { type DrillOutcome, type Expectation, holdsWord } from './drills.ts';
 import type { KeySize, KeySizes } from './key-search.ts';
 import type { RecoveredNode } from './recovery.ts';
@@ -19,11 +20,11 @@ export const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
 
 export const auditColumns = {
   when: (one) => new Date(one.startedAtUnixMs).toISOString(),
-  who: (one) => one.who,
+  who: sayAuthor,
   what: (one) => one.title,
   target: (one) => one.cluster ?? one.host ?? '',
   result: (one) => one.result,
-  commands: (one) => one.commands.length,
+  commands: (one) => (one.isOfOtherConsole ? null : one.commands.length),
   why: (one) => one.why ?? '',
 } satisfies Columns<AuditEntry>;
 

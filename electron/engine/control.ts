@@ -32,13 +32,13 @@ import { forgetNodesOn } from './changes/members/gone-host.ts';
 import { closedPathsTo } from './changes/preflight/new-address.ts';
 import { FormerWatch } from './changes/recover/former-watch.ts';
 import { recoveryHandlers } from './changes/recover/recovery-calls.ts';
+import { AuditCopies } from './changes/record/audit-copies.ts';
 import { Moments } from './changes/restore/moment/moments.ts';
 import { restoreHandlers } from './changes/restore/restore-calls.ts';
 import { saveSetAside } from './changes/restore/save-set-aside.ts';
 import { conflictOf } from './changes/runner/conflicts.ts';
 import { markInterrupted } from './changes/runner/progress.ts';
 import { beginChange } from './changes/runner/runner.ts';
-import { storeStops } from './changes/runner/stopped-nodes.ts';
 import { fleetHandlers } from './fleet-calls.ts';
 import { followingCalls } from './following-calls.ts';
 import { ClientWays } from './hosts/registry/client-ways.ts';
@@ -80,7 +80,6 @@ export function composeControl(outside: Outside) {
   const operations = new Operations({ store, log, clock });
   const audit = new Audit({ store, clock });
   audit.follow(operations);
-  storeStops(store, operations);
   const observations: Observations = new Observations((clusterId, ended) =>
     glanceAt(store.listMembers(clusterId), { agents, observations, clock }, ended),
   );
@@ -106,14 +105,15 @@ export function composeControl(outside: Outside) {
     observations,
     leaders,
     timeline,
-    marks: new Marks({ store, clock }),
+    marks: new Marks({ store, audit, clock }),
     ledger,
     nodes: { agents, observations, leaders, clock, status: (clusterId) => clusterStatusOf(observed(clusterId)) },
     shipping: new Shipping({ resources, runtimes: new Runtimes(resources) }),
     seeds: new Seeds({ store, clustersDir }),
   });
+  const auditCopies = new AuditCopies(shared);
   const health = new HostHealths(shared);
-  const follower = new Follower(shared, () => outside.prompts.isAsking());
+  const follower = new Follower({ ...shared, auditCopies }, () => outside.prompts.isAsking());
   const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
   const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
   const formerWatch = new FormerWatch(shared);
@@ -168,17 +168,33 @@ export function composeControl(outside: Outside) {
       alerts: alertHandlers(shared),
     }),
     operations: operationHandlers(operations),
-    audit: auditHandlers(audit),
+    audit: auditHandlers(audit, () => auditCopies.readAll()),
   };
   /** Connects to the hosts that have nodes. Returns a function that stops watching them. */
   const start = (): (() => void) => {
     fleet.start();
     follower.start();
     const stopHolding = holdLeaders(shared);
+    const stopSending = auditCopies.start();
     return () => {
+      stopSending();
       fleet.stop();
       stopHolding();
     };
   };
-  return { handlers, start, shared, changing, data, faults, fleet, follower, formerWatch, health, fetched, archives };
+  return {
+    handlers,
+    start,
+    shared,
+    changing,
+    data,
+    faults,
+    fleet,
+    follower,
+    formerWatch,
+    health,
+    fetched,
+    archives,
+    auditCopies,
+  };
 }

@@ -217,6 +217,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       await Promise.all([postMortems.close(), drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
       // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
+      await control.auditCopies.settle();
       faults.commands.close();
       await agents.close();
       hosts.close();

@@ -74,7 +74,6 @@ export class LiveFleet {
       }),
       operations.onChange((operation) => {
         timeline.takeOperation(operation);
-        this.#options.marks.takeOperation(operation);
         this.#noticeChange(operation);
         changed();
       }),
@@ -226,7 +225,7 @@ export class LiveFleet {
   }
 
   #observedOf(cluster: StoredCluster): ObservedCluster {
-    const { store, agents, observations, ledger, dates, clock } = this.#options;
+    const { store, audit, agents, observations, ledger, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
     const leaving = store.listLeaving(cluster.clusterId);
     const others = this.#options.otherConsoles(cluster.clusterId);
@@ -251,6 +250,8 @@ export class LiveFleet {
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
       runningChange: (others.runningElsewhere ?? running)?.title,
+      operations: audit.logs.operations(cluster.clusterId),
+      stops: audit.logs.stops(cluster.clusterId),
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
       backupDamageFoundAtUnixMs: cluster.duties?.backups?.store && damageFoundAt(this.#options, cluster.clusterId),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import { sayAuthor } from '../../../electron/contract/authors.ts';
 import { breakable } from '../../ui/breakable.tsx';
 import { hintsFor } from '../../ui/hints.tsx';
 import { Prose } from '../../ui/prose.tsx';
@@ -15,7 +16,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
     <div className="grid gap-2.5 rounded-lg border border-line bg-bg px-3 py-2.5" data-testid="audit-details">
       <p className="flex flex-wrap gap-x-5 gap-y-1 text-xs text-dim">
         <span>
-          {entry.who}, {formatDateTime(entry.startedAtUnixMs)}
+          {sayAuthor(entry)}, {formatDateTime(entry.startedAtUnixMs)}
         </span>
         <span className="font-mono">{entry.operationId}</span>
         {entry.plan !== null && <span className="font-mono">plan {entry.plan}</span>}
@@ -63,7 +64,13 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
           ))}
         </Part>
       )}
-      {steps.length === 0 && commands.length === 0 && <p className="text-xs text-dim">No commands ran on hosts.</p>}
+      {steps.length === 0 && commands.length === 0 && (
+        <p className="text-xs text-dim">
+          {entry.isOfOtherConsole
+            ? 'Another console made this change. Only that console has its steps and commands.'
+            : 'No commands ran on hosts.'}
+        </p>
+      )}
     </div>
   );
 }

@@ -3,10 +3,20 @@ import type { AuditEntry, AuditQuestion } from '../../../electron/contract/audit
 import { useOperations } from '../../live/operations.ts';
 import { calls, perOccasion } from '../../state/calls.ts';
 
+/** The operations of other consoles are not announced. */
+const ASK_AGAIN_MS = 5000;
+
 /** Audit entries, newest first. Requested again whenever an operation starts or ends. */
 export function useAudit(question: AuditQuestion): UseQueryResult<AuditEntry[]> {
   const newest = useOperations().map(({ operationId, endedAtUnixMs }) => `${operationId} ${endedAtUnixMs}`);
   return useQuery(
-    perOccasion(newest.join(), calls.audit.list.queryOptions({ input: question, placeholderData: keepPreviousData })),
+    perOccasion(
+      newest.join(),
+      calls.audit.list.queryOptions({
+        input: { ...question, isFromCopy: true },
+        placeholderData: keepPreviousData,
+        refetchInterval: ASK_AGAIN_MS,
+      }),
+    ),
   );
 }

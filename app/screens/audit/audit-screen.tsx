@@ -1,4 +1,4 @@
-/** All operations of this console: who, when, why, on what, and with which result. */
+/** All operations of all consoles: who, when, why, on what, and with which result. */
 import { useMutation } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useState } from 'react';
@@ -26,7 +26,8 @@ export function AuditScreen() {
         <div>
           <h1 className="text-xl font-semibold">Audit</h1>
           <p className="text-dim">
-            The audit log lists all operations run from this console, newest first. The log is stored on this computer.
+            The audit log lists the changes made from this console and, for its clusters, from other consoles, newest
+            first.
           </p>
         </div>
         <div className="ml-auto">

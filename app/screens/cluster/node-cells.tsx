@@ -1,5 +1,6 @@
 /** The cells with which every table of nodes begins: the node with its host, and how it is. */
 import type { ReactNode } from 'react';
+import { sayAuthor } from '../../../electron/contract/authors.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { fleet } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
@@ -36,7 +37,12 @@ export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLi
   const { condition, trouble } = state;
   const role =
     trouble !== null && trouble.word !== condition && (condition === 'leader' || condition === 'follower') && condition;
-  const note = [role, standings[node.standing], node.isVouchedFor && 'up according to peers']
+  const note = [
+    role,
+    standings[node.standing],
+    node.stoppedBy && `by ${sayAuthor(node.stoppedBy)}`,
+    node.isVouchedFor && 'up according to peers',
+  ]
     .filter(Boolean)
     .join(' · ');
   return (

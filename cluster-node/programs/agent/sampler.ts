@@ -2,12 +2,13 @@
  * Once per interval: host, service and node figures in one sample, and the nodes' new events. Rounds never overlap: one that
  * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
  */
+import { stat } from 'node:fs/promises';
 import { shortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
 import { LONG_PAUSE_MS } from '../../shared/contract/common/conditions.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import { type ActiveFault, faultName } from '../../shared/contract/faults/fault.ts';
-import type { HostPlace } from '../../shared/contract/host/host-layout.ts';
+import { auditLogOf, type HostPlace } from '../../shared/contract/host/host-layout.ts';
 import type { Sample, ServiceState } from '../../shared/contract/calls/sample.ts';
 import { unknownState } from './answering.ts';
 import { singleFlight, within } from '../../server/process/bounded.ts';
@@ -56,6 +57,7 @@ export class Sampler {
   #folders: FoundFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
   /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
+  readonly #auditSizes = new Map<string, () => Promise<number | undefined>>();
   readonly #states = new Map<string, (found: FoundFolder) => Promise<Kept>>();
 
   constructor(options: SamplerOptions) {
@@ -118,7 +120,7 @@ export class Sampler {
   async #sampleNode(found: FoundFolder): Promise<Sample['nodes'][number]> {
     const { folder, nodeId } = found;
     let refusal = null as CallError | null;
-    const [{ service, downtime }, node] = await Promise.all([
+    const [{ service, downtime }, node, auditBytes] = await Promise.all([
       within(this.#stateOf(found), STATE_TIMEOUT_MS, {
         service: unknownState(nodeId, 'its directory cannot be read: the disk may be hung'),
         downtime: [],
@@ -128,6 +130,7 @@ export class Sampler {
           if (error instanceof CallFailedError) refusal = error.callError;
           return null;
         }),
+      within(this.#auditBytesOf(nodeId), STATE_TIMEOUT_MS, undefined),
     ]);
     const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
     const pid = node?.pid ?? service.pid;
@@ -137,11 +140,23 @@ export class Sampler {
       service: { ...(node === null ? withWork(service, refusal) : service), ...(shortage && { shortage }) },
       node: node?.nodeId === nodeId ? node : null,
       isMute: refusal?.kind === 'timeout',
+      auditBytes,
       hostFaults: [...downtime, ...(paused ? [paused] : [])].map(({ faultId, remainingMs }) => ({
         faultId,
         remainingMs,
       })),
     };
+  }
+
+  #auditBytesOf(nodeId: string): Promise<number | undefined> {
+    const measure = () =>
+      stat(auditLogOf(this.#options.place.node(nodeId))).then(
+        ({ size }) => size,
+        (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? 0 : undefined),
+      );
+    const look = this.#auditSizes.get(nodeId) ?? singleFlight(measure);
+    this.#auditSizes.set(nodeId, look);
+    return look();
   }
 
   #stateOf(found: FoundFolder): Promise<Kept> {

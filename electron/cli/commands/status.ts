@@ -3,6 +3,7 @@ import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ball
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { isBroken, type PathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { sayAuthor } from '../../contract/authors.ts';
 import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
@@ -167,6 +168,14 @@ function conditionOf({ condition, standing, isVouchedFor }: NodeView): string {
   return standing === 'voter' ? condition : `${condition}, ${standing}`;
 }
 
+function stoppedLines({ nodes }: ClusterView): string[] {
+  return nodes.flatMap(({ name, stoppedBy }) => {
+    if (stoppedBy === undefined) return [];
+    const why = stoppedBy.why === null ? '' : `: ${stoppedBy.why}`;
+    return `stopped: ${name} by ${sayAuthor(stoppedBy)} at ${new Date(stoppedBy.atUnixMs).toISOString()}${why}`;
+  });
+}
+
 function keysLine({ keys, name }: ClusterView): string[] {
   if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
   if (keys?.authorityKey !== 'onlyHere') return [];
@@ -269,6 +278,7 @@ function describeCluster(cluster: ClusterView): Lines {
   ]);
   return [
     ...verdictLines(cluster),
+    ...stoppedLines(cluster),
     leaderLine(cluster),
     ...placementLines(cluster),
     ...certificatesLine(cluster),

@@ -272,6 +272,8 @@ export const sampleSchema = z.object({
       node: nodeSampleSchema.nullable(),
       /** Its admin socket took the call and gave no answer, not even that the node starts. */
       isMute: z.boolean().optional(),
+      /** The size of its copy of the audit log, which tells a console when to read it. Missing: unknown. */
+      auditBytes: z.number().optional(),
       /** Faults that the host holds on the node. The node's own are in `node.faults`. */
       hostFaults: nodeSampleSchema.shape.faults.default([]),
     }),

@@ -4,14 +4,14 @@
  * `home`, below the login's home folder, with no rights beyond the login:
  *   ~/.synod/runtime/<version>/node                    the Node runtime, verified by digest
  *   ~/.synod/releases/<version>/synod-node.cjs         the bundled node, agent and supervisor in one file
- *   ~/.synod/nodes/<nodeId>/config.json  duties.json  born.json  tls/  data/  log/node.log  run/{admin,api,supervisor}.sock
+ *   ~/.synod/nodes/<nodeId>/config.json  duties.json  audit.jsonl  born.json  tls/  data/  log/node.log  run/{admin,api,supervisor}.sock
  *   ~/.config/systemd/user/synod-<nodeId>.service      only where the login's systemd keeps the node
  *   ~/.synod/nodes/lingering                           only if Synod has made the login linger for that
  *
  * `system`, for nodes that run as the user `synod` and are kept by the host's systemd; owned by root except for the state:
  *   /opt/synod/{runtime,releases}/<version>/…          as above
  *   /opt/synod/nodes/<nodeId>/{runtime,release}        links to the versions that this node runs
- *   /etc/synod/nodes/<nodeId>/config.json  duties.json  tls/
+ *   /etc/synod/nodes/<nodeId>/config.json  duties.json  audit.jsonl  tls/
  *   /etc/synod/clusters/<clusterId>.json               the cluster's signed record
  *   /var/lib/synod/<nodeId>/born.json  data/           the state; data may be on another disk
  *   /var/lib/synod/locks/<clusterId>.json              who operates on the cluster at the moment
@@ -152,6 +152,11 @@ export const KNOWN_DISKS_FILE = 'peers.json';
 /** The node's note of birth in a generation of its cluster. */
 export function birthOf({ birth, stateDir }: Pick<NodePlace, 'birth' | 'stateDir'>, generation: number): string {
   return generation === 1 ? birth : `${stateDir}/born-${generation}.json`;
+}
+
+/** The copy of the cluster's audit log that consoles keep with this node. */
+export function auditLogOf({ configDir }: Pick<NodePlace, 'configDir'>): string {
+  return `${configDir}/audit.jsonl`;
 }
 
 /** Path of the link that `systemctl enable` creates. */

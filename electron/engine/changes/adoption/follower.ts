@@ -10,6 +10,7 @@ import { failureOf } from '../../state/failures/failure.ts';
 import { knownRecord } from '../../state/store/known-records.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
+import type { AuditCopies } from '../record/audit-copies.ts';
 import { judgingOf } from '../record/look-at-record.ts';
 import { whyBehind } from '../record/record-view.ts';
 import { followRecord } from './follow-record.ts';
@@ -34,15 +35,17 @@ interface Followed {
   isRefreshing: boolean;
 }
 
+type FollowerParts = ApplyContext & { readonly auditCopies: Pick<AuditCopies, 'read'> };
+
 export class Follower {
-  readonly #parts: ApplyContext;
+  readonly #parts: FollowerParts;
   readonly #isAsking: () => boolean;
   readonly #followed = new Map<string, Followed>();
   readonly #closed = new AbortController();
   readonly #stops: (() => void)[] = [];
 
   /** `isAsking`: a person is being asked for a password. That time does not count as waiting. */
-  constructor(parts: ApplyContext, isAsking: () => boolean) {
+  constructor(parts: FollowerParts, isAsking: () => boolean) {
     this.#parts = parts;
     this.#isAsking = isAsking;
   }
@@ -85,7 +88,7 @@ export class Follower {
    * hosts whose last sample, which is up to a second old, showed nothing new. Never throws.
    */
   async follow(clusterId: string, { isForced = false } = {}): Promise<boolean> {
-    const { store } = this.#parts;
+    const { store, auditCopies } = this.#parts;
     for (;;) {
       const cluster = store.getCluster(clusterId);
       const known = cluster && knownRecord(store, clusterId);
@@ -94,7 +97,7 @@ export class Follower {
       const { readings } = followed;
       if (isForced && followed.behind) followed.dueAtUnixMs = 0;
       const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
-      await this.#wait(readings, begun);
+      await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
       await followed.judging;
       // A new record may name hosts that have a still newer one.

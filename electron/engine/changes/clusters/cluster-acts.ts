@@ -1,4 +1,4 @@
-/** Changes to what this console stores about clusters. They change no host, and are recorded in the audit log. */
+/** Changes to what this console stores about clusters. They change no node, and are recorded in the audit log. */
 import type { ConfigureRequest } from '../../../contract/clusters.ts';
 import { changedSettings, describeSettings } from '../../../contract/settings.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
@@ -63,5 +63,5 @@ export async function access(
   const endpoints = store.listMembers(clusterId).map(endpointOf);
   if (user === undefined) return { endpoints, tls };
   const act = { kind: 'certificateIssue', title: `Issue a certificate for the user ${user} of ${cluster}`, cluster };
-  return { endpoints, tls: await audit.act(act, () => keysOf(clusterId).issueFor(user)) };
+  return { endpoints, tls: await audit.act({ ...act, changesCluster: true }, () => keysOf(clusterId).issueFor(user)) };
 }

@@ -191,7 +191,7 @@ async function observeCluster(
   const unsignable = move.moves && hasKey ? await whyUnsignable(parts, cluster, move) : [];
   const away = await hostsAway(parts, cluster, move);
   const status = parts.nodes.status(clusterId);
-  const stopped = stoppedOnPurpose(parts.store, clusterId);
+  const stopped = stoppedOnPurpose(parts, clusterId);
   return { cluster, status, conflicts, hasKey, unsignable, away, stopped, stored: observeStored(parts, clusterId) };
 }
 

@@ -5,7 +5,7 @@
  * The file is one JSON object. The cluster's authority signs all other fields in canonical form.
  * docs/internals/adr/0013-shared-record.md explains what the signature proves.
  */
-import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
@@ -13,7 +13,6 @@ import { hostAddressSchema } from '../../../contract/model.ts';
 import { newClusterSettings } from '../../../contract/settings.ts';
 import { jsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
-import { fingerprintOf } from '../../state/certificates/validity.ts';
 import {
   type StoredCluster,
   type StoredHost,
@@ -23,6 +22,7 @@ import {
   unfinishedChangeSchema,
 } from '../../state/store/records.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
+import { signatureOf, signatureSchema, verifierOf } from './signature.ts';
 
 export const recordedOperationSchema = z.object({
   operationId: z.string(),
@@ -84,13 +84,6 @@ export const clusterRecordSchema = z.object({
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
 
-const signatureSchema = z.object({
-  algorithm: z.literal('ecdsa-p256-sha256'),
-  /** SHA-256 of the authority's certificate, like `AuthorityFingerprint`. */
-  authority: z.string(),
-  /** DER format as base64. */
-  value: z.string(),
-});
 const signedSchema = z.object({ signature: signatureSchema });
 const stampedSchema = z.object({ formatVersion: z.literal(3) });
 const numberedSchema = clusterRecordSchema.pick({ sequence: true });
@@ -137,8 +130,7 @@ function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'mem
 
 /** Returns the text of the file. */
 export function signRecord(record: ClusterRecord, authority: KeyPair): string {
-  const value = sign('sha256', signedBytes(record), createPrivateKey(authority.key)).toString('base64');
-  const signature = { algorithm: 'ecdsa-p256-sha256', authority: fingerprintOf(authority.certificate), value };
+  const signature = signatureOf(record, authority);
   return `${JSON.stringify({ ...record, signature }, null, 2)}\n`;
 }
 
@@ -165,23 +157,14 @@ export class NewerFormatError extends RangeError {
 export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
   const fields = jsonAs(objectSchema, text);
   if (fields === null) throw new RangeError('it is not a record');
-  const { signature: found, ...signed } = fields;
-  const signature = signatureSchema.safeParse(found);
-  if (!signature.success) throw new RangeError('it is not signed');
-  const { authority, value } = signature.data;
-  const certificate = authorities.find((one) => fingerprintOf(one) === authority);
-  if (certificate === undefined) throw new RangeError(`it is signed by the CA ${authority}, not by the expected CA`);
-  // Verifies the whole content, including fields that this version does not know.
-  const isTrue = verify(
-    'sha256',
-    signedBytes(signed),
-    new X509Certificate(certificate).publicKey,
-    Buffer.from(value, 'base64'),
-  );
-  if (!isTrue) throw new RangeError('its signature does not match its content');
-  const record = clusterRecordSchema.safeParse(signed);
+  const verdict = verifierOf(authorities)(fields);
+  if (verdict.kind === 'none') throw new RangeError('it is not signed');
+  const { kind, authority } = verdict;
+  if (kind === 'otherAuthority') throw new RangeError(`it is signed by the CA ${authority}, not by the expected CA`);
+  if (kind === 'mismatch') throw new RangeError('its signature does not match its content');
+  const record = clusterRecordSchema.safeParse(fields);
   if (!record.success)
-    throw new NewerFormatError(releasedSchema.safeParse(signed).data?.cluster.releaseVersion ?? null);
+    throw new NewerFormatError(releasedSchema.safeParse(fields).data?.cluster.releaseVersion ?? null);
   return { record: record.data, digest: digestOf(text), authority };
 }
 
@@ -212,8 +195,4 @@ export function digestOfDuties(duties: Duties): string {
 /** For `KnownRecord.nodes`. */
 export function nodesOf({ members }: ClusterRecord) {
   return Object.fromEntries(members.map(({ nodeId, host }) => [nodeId, { labels: host.labels }]));
-}
-
-function signedBytes(record: object): Buffer {
-  return Buffer.from(canonicalJson(record), 'utf8');
 }

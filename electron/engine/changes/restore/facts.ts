@@ -94,12 +94,12 @@ async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster
   return inTheWay();
 }
 
-async function circumstancesOf({ store, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {
+async function circumstancesOf({ store, audit, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {
   const members = store.listMembers(cluster.clusterId);
   const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false })));
   const away = members.filter((_, at) => ends[at]?.status === 'rejected').map(({ hostId }) => hosts.get(hostId).name);
   const isExpired = (dates.expireAtUnixMs(cluster.clusterId) ?? Number.POSITIVE_INFINITY) < clock();
-  const stopped = stoppedOnPurpose(store, cluster.clusterId);
+  const stopped = stoppedOnPurpose({ store, audit }, cluster.clusterId);
   return {
     members,
     hosts: members.map(({ hostId }) => hosts.get(hostId)),

@@ -25,6 +25,8 @@ export async function runSteps(
       if (!isChanging) await beforeFirstChange(work, plan);
       if (takesLock(lock) && lock !== 'byStep') await claim.take();
       if (!isChanging) progress.begin();
+      if (!isChanging)
+        await parts.audit.announce(run.operationId, cluster && lock === 'ignore' ? 'emergency' : 'planned');
       isChanging = true;
     }
     await step.checkConsent?.(work);

@@ -119,6 +119,7 @@ export class Drills {
     const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId, changes: [] } as const;
     const operation = operations.begin(spec, async (run) => {
       await refuseWhileHeld(store.cluster(clusterId));
+      await audit.announce(run.operationId);
       const running = this.#start(run.operationId, { ...order, latencies: preview.latencies }, nodes);
       this.#running.set(run.operationId, running);
       return this.#carryOut(running, run).finally(() => {

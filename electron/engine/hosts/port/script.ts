@@ -14,6 +14,8 @@ export type ScriptName =
   | 'closedFolder'
   | 'readRecord'
   | 'changeRecord'
+  | 'readAuditLog'
+  | 'changeAuditLog'
   | 'findClusters'
   | 'hasFolder'
   | 'probeDisks'

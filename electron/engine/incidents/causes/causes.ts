@@ -1,17 +1,16 @@
 /** Gathers the facts of a period from the hosts and from this console. */
+import { sayAuthor } from '../../../contract/authors.ts';
 import type { ExplainQuestion, Facts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
 import type { Incident } from '../../../contract/incidents.ts';
-import type { Operation } from '../../../contract/model.ts';
 import { brokenPathsOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
 import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
+import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { actsWithin } from './pure/acts.ts';
 import { AFTER_MS, BEFORE_MS } from './pure/facts.ts';
 import { overlap } from './pure/periods.ts';
-
-const MOST_ACTS = 10_000;
 
 export interface CausesParts extends LiveContext {
   readonly incidents: { list(): Incident[] };
@@ -73,25 +72,20 @@ function presentState(
   };
 }
 
-/** The audit log knows who and why; the operation knows the node. */
+/** The operations of all consoles that touched the cluster's nodes. */
 function actsDuring(
-  { store, audit }: CausesParts,
-  { clusterId, fromUnixMs, toUnixMs: untilUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
+  { store, audit, clock }: CausesParts,
+  { clusterId, ...period }: Omit<ExplainQuestion, 'timeZone'>,
 ): Facts['acts'] {
   const faults = store.listFaults(clusterId);
-  return audit
-    .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
-    .flatMap(({ operationId, who, why }) => {
-      const operation = store.getOperation(operationId);
-      if (operation?.clusterId !== clusterId || didNothing(operation)) return [];
-      const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
-      const period = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
-      const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...period };
-      return [act].concat(actsWithin(act, steps, faults));
+  return audit.logs
+    .operations(clusterId)
+    .toReversed()
+    .flatMap((operation) => {
+      const { kind, title, nodeId, why, moves, hasEffect, isOfHosts, startedAtUnixMs: fromUnixMs } = operation;
+      const toUnixMs = endOf(operation, clock()) ?? period.toUnixMs;
+      if (isOfHosts || !hasEffect || fromUnixMs > period.toUnixMs || toUnixMs < period.fromUnixMs) return [];
+      const act = { kind, title, nodeId, who: sayAuthor(operation), why, fromUnixMs, toUnixMs };
+      return [act, ...actsWithin(act, moves, faults)];
     });
-}
-
-/** An operation that ended without a step touched no node: its goal was already reached, or it was refused. */
-function didNothing({ state, steps }: Pick<Operation, 'state' | 'steps'>): boolean {
-  return (state === 'succeeded' || state === 'failed') && steps.length === 0;
 }

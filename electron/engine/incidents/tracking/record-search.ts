@@ -9,6 +9,7 @@ import type { ClusterView } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
 import { clipped, union } from '../../monitoring/recordings/pure/period-sets.ts';
 import { type NodeSurvey, surveyRecords } from '../../monitoring/recordings/surveys.ts';
+import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { median } from '../causes/pure/statistics.ts';
 import type { IncidentParts } from './happenings.ts';
@@ -21,7 +22,6 @@ import { isFinal, type SearchGap, SearchProgress } from './search-progress.ts';
 
 /** The newest seconds are not recorded yet. */
 export const RECORDER_LAG_MS = 2000;
-const RECENT_OPERATIONS = 200;
 const MIN_BASELINE_SAMPLES = 10;
 
 /** Searches overlap. Otherwise a problem on their boundary could be too short for an incident in either search. */
@@ -61,7 +61,7 @@ export class RecordSearch {
   }
 
   async #search(gap: Period): Promise<void> {
-    const { store, incidents, clock } = this.#parts;
+    const { audit, incidents, clock } = this.#parts;
     const { cluster, observedSinceUnixMs, signal } = this.#options;
     const { clusterId, createdAtUnixMs } = cluster;
     const { thresholds } = incidents;
@@ -74,8 +74,8 @@ export class RecordSearch {
     const surveys = await surveyRecords(this.#parts, clusterId, period);
     signal.throwIfAborted();
     for (const { nodeId, problem } of surveys) if (problem !== null) this.#problems.set(nodeId, problem);
-    const operations = store.listOperations(RECENT_OPERATIONS).filter((one) => one.clusterId === clusterId);
-    const search = { period, surveys, createdAtUnixMs, thresholds, deadlines: operations.flatMap(deadlinesOf) };
+    const deadlines = audit.logs.operations(clusterId).flatMap((one) => deadlinesOf(one.kind, endOf(one, clock())));
+    const search = { period, surveys, createdAtUnixMs, thresholds, deadlines };
     let { toUnixMs } = gap;
     for (const windows of batchesOf(windowsOf(search), overlapMs)) {
       const { symptoms } = await this.#replay(windows, period);

@@ -9,11 +9,13 @@ import type { Generation } from '../../../../cluster-node/shared/contract/cluste
 import type { NodeAddresses } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { Evidence } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import type { NodeStop } from '../../../contract/authors.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
 import type { HostFacts } from '../../../contract/host-facts.ts';
 import type { Failure, FaultView } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import {
   type StoredCluster,
@@ -129,6 +131,10 @@ export interface ObservedCluster extends OtherConsoles {
   readonly consoleProbes?: readonly ConsolePath[];
   /** The title of the change that this or another console is making. */
   readonly runningChange?: string | undefined;
+  /** The operations of all consoles, oldest first. */
+  readonly operations?: readonly LoggedOperation[];
+  /** Who has stopped nodes on purpose, by node id. */
+  readonly stops?: ReadonlyMap<string, NodeStop>;
   /** What the runner has stored of the changes that have not succeeded, newest first. */
   readonly storedChanges?: readonly UnfinishedChange[];
   /** When a restore rehearsal of this console found damaged or missing files. */

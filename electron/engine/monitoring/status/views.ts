@@ -192,6 +192,8 @@ function verdictView(
 
 function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
   const labels = status.hosts.get(member.hostId)?.labels;
+  const condition = shownCondition(member, status);
+  const stoppedBy = condition === 'stopped' ? status.stops?.get(member.nodeId) : undefined;
   return {
     nodeId: member.nodeId,
     memberSlot: member.memberSlot,
@@ -207,7 +209,8 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     sample: member.sample,
     observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,
     lastKnown: lastKnownOf(member),
-    condition: shownCondition(member, status),
+    condition,
+    ...(stoppedBy && { stoppedBy }),
     ...(status.vouchedFor.includes(member.memberSlot) && { isVouchedFor: true }),
     ...(member.sample && { position: positionOf(member, status) }),
     hears: heardBy(member, status),

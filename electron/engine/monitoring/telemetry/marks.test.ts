@@ -1,15 +1,23 @@
+import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import type { Operation } from '../../../contract/model.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { Audit } from '../../state/audit/audit.ts';
+import { Operations } from '../../state/operations/operations.ts';
 import { NOW, nodeIdOf } from '../status/observed-example.ts';
 import { Marks } from './marks.ts';
 import { storeWithCluster } from './store-under-test.ts';
 
 const clusterId = 'c-00000001';
 
-function engines(): () => Marks {
-  const store = storeWithCluster(() => NOW);
-  return () => new Marks({ store, clock: () => NOW });
+function engines() {
+  const clock = () => NOW;
+  const store = storeWithCluster(clock);
+  return () => {
+    const operations = new Operations({ store, clock, log: pino({ enabled: false }) });
+    const audit = new Audit({ store, clock });
+    audit.follow(operations);
+    return Object.assign(new Marks({ store, audit, clock }), { operations });
+  };
 }
 
 const listed = (marks: Marks) =>
@@ -40,20 +48,15 @@ it('marks an upgrade once, a reboot and new data, also if no console watched; a 
   ]);
 });
 
-it('marks an operation on a host for its cluster, and not for ever if its engine died', () => {
+it('marks an operation on a host for its cluster, and not for ever if its engine died', async () => {
   const open = engines();
   const marks = open();
-  const reboot = {
-    operationId: 'o-1',
-    kind: 'hostReboot',
-    title: 'Reboot',
-    clusterId: null,
-    startedAtUnixMs: NOW,
-    endedAtUnixMs: null,
-    steps: [{ hostId: 'h-00000001' }],
-  } as Operation;
-  marks.takeOperation(reboot);
+  const { promise, reject } = Promise.withResolvers<never>();
+  const { operationId } = marks.operations.begin({ kind: 'hostReboot', title: 'Reboot' }, (run) =>
+    run.step({ hostId: 'h-00000001', host: 'host-1', step: 'Reboot' }, () => promise),
+  );
   expect([listed(marks), listed(open())]).toEqual([[['Reboot', 0, null]], [['Reboot', 0, 0]]]);
-  marks.takeOperation({ ...reboot, state: 'failed', endedAtUnixMs: NOW + 5 });
-  expect(listed(marks)).toEqual([['Reboot (failed)', 0, 5]]);
+  reject(new Error('it did not come back'));
+  await marks.operations.settled(operationId);
+  expect(listed(marks)).toEqual([['Reboot (failed)', 0, 0]]);
 });

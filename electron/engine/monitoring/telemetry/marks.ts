@@ -1,11 +1,13 @@
-/** Keeps what charts name on their time axis: this console's changes, and upgrades, reboots and new data, whoever made them. */
+/** Keeps what charts name on their time axis: the operations of all consoles, and upgrades, reboots and new data, whoever made them. */
 import * as z from 'zod';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { sayAuthor } from '../../../contract/authors.ts';
 import { type Mark, markSchema } from '../../../contract/history.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { KEPT_DAYS } from '../../../contract/period.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
+import { endOf, type LoggedOperation } from '../../state/audit/pure/cluster-log.ts';
 
 /** A document for each cluster. `runs`: the last process that was seen of each node, by node id. */
 const MARKS = 'marks';
@@ -19,7 +21,8 @@ const MOST_MARKS = 500;
 /** Nodes that get a version within this time belong to one upgrade. */
 const SAME_CHANGE_MS = 10 * 60_000;
 /** Faults have marks of their own. The other kinds change nothing that a chart shows. */
-const UNMARKED = new Set<Operation['kind']>([
+const UNMARKED: ReadonlySet<string> = new Set<Operation['kind']>([
+  'clusterBackup',
   'faultInject',
   'faultHeal',
   'dutiesChange',
@@ -28,12 +31,10 @@ const UNMARKED = new Set<Operation['kind']>([
   'clusterDestroy',
 ]);
 
-type Parts = Pick<HostContext, 'store' | 'clock'>;
+type Parts = Pick<HostContext, 'store' | 'audit' | 'clock'>;
 
 export class Marks {
   readonly #parts: Parts;
-  /** The clusters of each running operation. One that an engine leaves unfinished stays a mere moment. */
-  readonly #running = new Map<string, string>();
   /** Keyed by node id. */
   readonly #startedAtUnixMs = new Map<string, number>();
 
@@ -42,29 +43,17 @@ export class Marks {
   }
 
   list(clusterId: string): Mark[] {
-    return this.#read(clusterId).marks.map(({ key, ...mark }) =>
-      this.#running.has(key) ? { ...mark, toUnixMs: null } : mark,
-    );
+    const nowUnixMs = this.#parts.clock();
+    const operations = this.#operations(clusterId).filter((one) => isKept(one.startedAtUnixMs, nowUnixMs));
+    // Earlier releases stored the marks of operations, too.
+    const logged = new Set(operations.map(({ operationId }) => operationId));
+    const stored = this.#read(clusterId).marks.flatMap(({ key, ...mark }) => (logged.has(key) ? [] : mark));
+    const marks = [...stored, ...operations.map((operation) => markOf(operation, nowUnixMs))];
+    return marks.sort((a, b) => a.fromUnixMs - b.fromUnixMs).slice(-MOST_MARKS);
   }
 
   forgetCluster(clusterId: string): void {
     this.#parts.store.removeDocument(MARKS, clusterId);
-  }
-
-  takeOperation(operation: Operation): void {
-    const { operationId: key, kind, state, startedAtUnixMs: fromUnixMs, endedAtUnixMs, steps } = operation;
-    // Without a step, it has touched nothing.
-    if (UNMARKED.has(kind) || steps.length === 0) return;
-    const clusterIds = this.#clustersOf(operation);
-    if (endedAtUnixMs !== null) this.#running.delete(key);
-    else if (this.#running.get(key) === clusterIds.join()) return;
-    else this.#running.set(key, clusterIds.join());
-    const title = state === 'failed' ? `${operation.title} (failed)` : operation.title;
-    for (const clusterId of clusterIds) {
-      const { marks, runs } = this.#read(clusterId);
-      const mark = { key, title, fromUnixMs, toUnixMs: endedAtUnixMs ?? fromUnixMs };
-      this.#write(clusterId, { runs, marks: [...marks.filter((one) => one.key !== key), mark] });
-    }
   }
 
   takeSample(received: ReceivedSample): void {
@@ -79,7 +68,7 @@ export class Marks {
     { nodeId, version, generation = 1, startedAtUnixMs }: NodeSample,
     { hostId, sample, atUnixMs }: ReceivedSample,
   ): void {
-    const { store } = this.#parts;
+    const { store, clock } = this.#parts;
     const clusterId = store.getMember(nodeId)?.clusterId;
     if (clusterId === undefined) return;
     const { marks, runs } = this.#read(clusterId);
@@ -97,21 +86,16 @@ export class Marks {
       if (bootedAt > before.startedAtUnixMs) add(`${store.getHost(hostId)?.name} booted`, bootedAt, 5000);
       if (version !== before.version)
         add(`${isBack ? 'Downgrade' : 'Upgrade'} to ${version}`, startedAtUnixMs, SAME_CHANGE_MS);
-      if (generation > before.generation && !marks.some(({ key }) => this.#running.has(key)))
+      if (generation > before.generation && !this.#operations(clusterId).some((one) => endOf(one, clock()) === null))
         add(`Restored or recovered (generation ${generation})`, startedAtUnixMs, SAME_CHANGE_MS);
     }
     this.#write(clusterId, { marks, runs: { ...runs, [nodeId]: { version, startedAtUnixMs, generation } } });
   }
 
-  /** An operation on hosts concerns the clusters on them. */
-  #clustersOf({ clusterId, steps }: Operation): string[] {
-    if (clusterId !== null) return [clusterId];
-    const hostIds = new Set(steps.flatMap(({ hostId }) => hostId ?? []));
-    return [
-      ...new Set(
-        [...hostIds].flatMap((hostId) => this.#parts.store.listMembersOnHost(hostId).map((one) => one.clusterId)),
-      ),
-    ];
+  #operations(clusterId: string): LoggedOperation[] {
+    return this.#parts.audit.logs
+      .operations(clusterId)
+      .filter(({ kind, hasEffect }) => hasEffect && !UNMARKED.has(kind));
   }
 
   #read(clusterId: string): Stored {
@@ -120,7 +104,19 @@ export class Marks {
 
   #write(clusterId: string, { marks, runs }: Stored): void {
     const { store, clock } = this.#parts;
-    const kept = marks.filter(({ fromUnixMs }) => clock() - fromUnixMs < KEPT_DAYS * 86_400_000).slice(-MOST_MARKS);
+    const kept = marks.filter(({ fromUnixMs }) => isKept(fromUnixMs, clock())).slice(-MOST_MARKS);
     if (store.getCluster(clusterId) !== null) store.putDocument(MARKS, clusterId, { marks: kept, runs });
   }
+}
+
+const isKept = (fromUnixMs: number, nowUnixMs: number) => nowUnixMs - fromUnixMs < KEPT_DAYS * 86_400_000;
+
+function markOf(operation: LoggedOperation, nowUnixMs: number): Mark {
+  const { title, result, isOfOtherConsole, startedAtUnixMs } = operation;
+  const by = isOfOtherConsole ? `, by ${sayAuthor(operation)}` : '';
+  return {
+    title: `${title}${result === 'failed' ? ' (failed)' : ''}${by}`,
+    fromUnixMs: startedAtUnixMs,
+    toUnixMs: endOf(operation, nowUnixMs),
+  };
 }

@@ -4,6 +4,12 @@ import type { Audit } from './audit.ts';
 
 const os = implement(auditCalls);
 
-export function auditHandlers(audit: Audit) {
-  return os.router({ list: os.list.handler(({ input }) => audit.list(input)) });
+/** `readHosts` takes the entries of other consoles. */
+export function auditHandlers(audit: Audit, readHosts: () => Promise<unknown>) {
+  return os.router({
+    list: os.list.handler(async ({ input }) => {
+      if (!input.isFromCopy) await readHosts();
+      return audit.list(input);
+    }),
+  });
 }

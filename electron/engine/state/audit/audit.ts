@@ -1,15 +1,20 @@
 /**
  * The audit log: who changed what, when and why. It contains every operation, with the commands that ran on hosts, and
- * changes that were made without an operation.
+ * changes that were made without an operation. The entries about a cluster are also kept on its hosts, where this
+ * console finds those of the others.
  */
 
 import { type AuditEntry, type AuditQuestion, auditEntrySchema } from '../../../contract/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../../contract/model.ts';
+import { attempt } from '../basics/attempt.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { OperationBody, Operations } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
+import { ClusterLogs } from './cluster-logs.ts';
 import { CommandLog } from './command-log.ts';
+import type { KeptEntry } from './pure/shared-entry.ts';
+import { type Send, Sharing } from './sharing.ts';
 import { loginHere } from './this-console.ts';
 
 const AUDIT = 'audit';
@@ -22,9 +27,13 @@ export interface Act {
   readonly cluster?: string;
   readonly host?: string;
   readonly address?: string;
+  /** Missing: it changes only this console, so its entry reaches the hosts with the next change of the cluster. */
+  readonly changesCluster?: boolean;
 }
 
 export class Audit {
+  readonly logs: ClusterLogs;
+  readonly #sharing: Sharing;
   readonly #store: FleetStore;
   readonly #clock: () => number;
   /** Reasons for running operations, by operation id. */
@@ -33,6 +42,10 @@ export class Audit {
   constructor(parts: { store: FleetStore; clock: () => number }) {
     this.#store = parts.store;
     this.#clock = parts.clock;
+    this.logs = new ClusterLogs(parts);
+    const stopAt = (atUnixMs: number) =>
+      this.#own(1, ({ kind, startedAtUnixMs }) => kind === 'nodeStop' && startedAtUnixMs === atUnixMs)[0] ?? null;
+    this.#sharing = new Sharing({ ...parts, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
   }
 
   /** Newest first. */
@@ -44,8 +57,7 @@ export class Audit {
       const text = words.length === 0 ? '' : textOf(entry);
       return words.every((word) => text.includes(word));
     };
-    const found = this.#store.findDocuments({ kind: AUDIT, schema: auditEntrySchema, limit }, isWanted);
-    return found.sort((a, b) => b.startedAtUnixMs - a.startedAtUnixMs);
+    return this.#find(limit, isWanted);
   }
 
   /** The entries of a cluster, by its name, that were under way in a period. Newest first. */
@@ -54,22 +66,78 @@ export class Audit {
       cluster === asked.cluster &&
       startedAtUnixMs <= asked.toUnixMs &&
       (endedAtUnixMs ?? asked.toUnixMs) >= asked.fromUnixMs;
-    return this.#store.findDocuments({ kind: AUDIT, schema: auditEntrySchema, limit: asked.limit }, isWanted);
+    return this.#find(asked.limit, isWanted);
+  }
+
+  /** The entries of all consoles, each once. */
+  #find(limit: number, isWanted: (entry: AuditEntry) => boolean): AuditEntry[] {
+    // An operation on a host is in the log of each cluster there. The best proven copy counts.
+    const rank = ({ sealed, receivedAtUnixMs }: KeptEntry) =>
+      (receivedAtUnixMs === null ? 2 : 0) + Number(sealed?.signature === 'signed');
+    const ranked = this.logs.all().sort((a, b) => rank(a) - rank(b));
+    const shared = new Map(ranked.map((kept) => [kept.entry.operationId, kept]));
+    const own = this.#own(limit, isWanted).map((entry) => {
+      const kept = shared.get(entry.operationId);
+      return kept?.sealed && kept.receivedAtUnixMs === null ? { ...entry, signature: kept.sealed.signature } : entry;
+    });
+    const others = [...shared.values()]
+      .flatMap((kept) => (kept.receivedAtUnixMs === null ? [] : this.#entryFrom(kept)))
+      .filter((entry) => isWanted(entry) && this.#get(entry.operationId) === null);
+    return [...own, ...others].sort((a, b) => b.startedAtUnixMs - a.startedAtUnixMs).slice(0, limit);
+  }
+
+  #own(limit: number, isWanted: (entry: AuditEntry) => boolean): AuditEntry[] {
+    return this.#store.findDocuments({ kind: AUDIT, schema: auditEntrySchema, limit }, isWanted);
+  }
+
+  /** Another console may have other names for the cluster and its hosts. */
+  #entryFrom({ entry, sealed }: KeptEntry): AuditEntry {
+    const { clusterId, version: _, operation: _operation, ...told } = entry;
+    const isOfKnownHost = told.cluster === null && this.#store.listHosts().some(({ name }) => name === told.host);
+    const cluster = isOfKnownHost ? null : (this.#store.getCluster(clusterId)?.name ?? told.cluster);
+    return { ...told, cluster, signature: sealed?.signature, isOfOtherConsole: true, steps: [], commands: [] };
   }
 
   /** Records every operation from now on. */
   follow(operations: Operations): void {
     const begun = new Set<string>();
+    // The engine must start on a full disk, too. The next one tries again.
+    attempt(() => this.#sharing.takeOver());
     operations.onChange((operation) => {
       const { operationId } = operation;
-      const ended = operation.endedAtUnixMs !== null;
-      if (begun.has(operationId) && !ended) return;
+      if (operation.endedAtUnixMs !== null) return void begun.delete(operationId);
+      if (!begun.has(operationId)) this.#put(operationId, this.#entryOf(operation));
       begun.add(operationId);
-      this.#put(operationId, { ...this.#entryOf(operation), ...(ended && { steps: operation.steps.map(stepOf) }) });
-      if (!ended) return;
-      begun.delete(operationId);
-      this.#whys.delete(operationId);
+      this.#sharing.takeRunning(operation);
     });
+    operations.beforeEnd(async (operation) => {
+      const { operationId } = operation;
+      this.#whys.delete(operationId);
+      try {
+        this.#put(operationId, { ...this.#entryOf(operation), steps: operation.steps.map(stepOf) });
+      } finally {
+        await this.#sharing.end(operation);
+      }
+    });
+  }
+
+  /** From now on, the entries of changes are sent to the hosts of their clusters. */
+  sendWith(send: Send): void {
+    this.#sharing.send = send;
+  }
+
+  /**
+   * Call it before an operation first changes a host, so that other consoles expect what follows. An `emergency` does not
+   * wait for the hosts, which learn of it at its end. Never throws.
+   */
+  async announce(operationId: string, urgency: 'planned' | 'emergency' = 'planned'): Promise<void> {
+    const send = attempt(() => this.#sharing.begin(operationId));
+    if (urgency === 'planned') await send?.();
+  }
+
+  /** See `Sharing.keepAlive`. */
+  keepAlive(): Promise<void> {
+    return this.#sharing.keepAlive();
   }
 
   /** Adds the reason for a running operation. null: no reason was given. */
@@ -78,6 +146,7 @@ export class Audit {
     if (why === null || entry === null) return;
     if (entry.endedAtUnixMs === null) this.#whys.set(operationId, why);
     this.#put(operationId, { ...entry, why });
+    this.#sharing.refresh(operationId);
   }
 
   /** Runs `work` and records its commands. If the engine is killed meanwhile, the result stays `unknown`. */
@@ -101,6 +170,7 @@ export class Audit {
         commands: log.commands.length > 0 ? log.commands : (this.#get(about.operationId)?.commands ?? []),
       });
     put('unknown', null);
+    this.#sharing.refresh(about.operationId);
     try {
       const outcome = await work(log);
       if (typeof outcome === 'string') put('succeeded', outcome);
@@ -110,7 +180,17 @@ export class Audit {
       const failure = failureOf(error);
       put(failure.kind === 'changeUnknown' ? 'unknown' : 'failed', failure.message, failure);
       throw error;
+    } finally {
+      if (!this.#sharing.isRunning(about.operationId)) await this.#shareAct(about.operationId)?.();
     }
+  }
+
+  /** Returns a function that sends the entry. null: it cannot be stored, which must not hide how the change has ended. */
+  #shareAct(operationId: string): (() => Promise<void>) | null {
+    return attempt(() => {
+      const entry = this.#get(operationId);
+      return entry && this.#sharing.takeAct(entry);
+    });
   }
 
   /** Records where a change stands that is made in several calls. It stays `unknown` if the last one never comes. */
@@ -123,12 +203,14 @@ export class Audit {
     if (known !== null && known.kind !== about.kind) throw new Error(`${operationId} is another entry of the audit`);
     const entry = known ?? { ...emptyEntry(operationId, about), ...about, startedAtUnixMs: this.#clock() };
     this.#put(operationId, { ...entry, endedAtUnixMs: this.#clock(), result, outcome, ...adviceOf(failure) });
+    const send = this.#shareAct(operationId);
+    if (known === null || result !== 'unknown' || failure !== null) void send?.();
   }
 
   /** Makes a change that is not an operation, and records the result. `say` describes it in one sentence. */
   async act<T>(act: Act, work: () => T | Promise<T>, say: (result: T) => string | null = () => null): Promise<T> {
     const startedAtUnixMs = this.#clock();
-    const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) => {
+    const put = async (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) => {
       const operationId = newId('a');
       this.#put(operationId, {
         ...emptyEntry(operationId, act),
@@ -141,16 +223,18 @@ export class Audit {
         outcome,
         ...adviceOf(failure),
       });
+      const send = this.#shareAct(operationId);
+      if (act.changesCluster && result === 'succeeded') await send?.();
     };
     let done: T;
     try {
       done = await work();
     } catch (error) {
       const failure = failureOf(error);
-      put('failed', failure.message, failure);
+      await put('failed', failure.message, failure);
       throw error;
     }
-    put('succeeded', say(done));
+    await put('succeeded', say(done));
     return done;
   }
 

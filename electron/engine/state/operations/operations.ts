@@ -92,6 +92,7 @@ export class Operations {
    * interrupted.
    */
   readonly #unstored = new Map<string, Operation>();
+  #beforeEnd: (ended: Operation) => Promise<void> = async () => {};
   readonly #listeners = new Set<(operation: Operation) => void>();
 
   constructor(options: { store: FleetStore; log: Logger; clock: () => number }) {
@@ -128,24 +129,39 @@ export class Operations {
   }
 
   async #run(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<void> {
-    try {
-      const result = await body(this.#runOf(operation, signal));
-      operation.state = typeof result === 'string' ? 'succeeded' : result.state;
-      operation.outcome = typeof result === 'string' ? result : result.outcome;
-    } catch (error) {
-      // An aborted body may have stopped before, during or after a change. Nobody knows which.
-      operation.state = signal.aborted && isAbort(error) ? 'unknown' : 'failed';
-      const failure = failureOf(error);
-      operation.failure = { ...failure, ...remediesOf([operation, failure]) };
-      operation.outcome = operation.failure.message;
-      // The caller gets the failure. Unexpected errors also go to the log.
-      const level = operation.failure.kind === 'internal' ? 'warn' : 'info';
-      this.#log[level]({ operation: operation.operationId, kind: operation.kind, err: error }, 'operation failed');
-    }
-    operation.endedAtUnixMs = this.#clock();
+    const end = { ...(await this.#resultOf(operation, signal, body)), endedAtUnixMs: this.#clock() };
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
+    await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
+      this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),
+    );
+    Object.assign(operation, end);
     this.#running.delete(operation.operationId);
     this.#changed(operation);
+  }
+
+  async #resultOf(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<Partial<Operation>> {
+    try {
+      const result = await body(this.#runOf(operation, signal));
+      return typeof result === 'string'
+        ? { state: 'succeeded', outcome: result }
+        : { state: result.state, outcome: result.outcome };
+    } catch (error) {
+      const failure = failureOf(error);
+      // The caller gets the failure. Unexpected errors also go to the log.
+      const level = failure.kind === 'internal' ? 'warn' : 'info';
+      this.#log[level]({ operation: operation.operationId, kind: operation.kind, err: error }, 'operation failed');
+      return {
+        // An aborted body may have stopped before, during or after a change. Nobody knows which.
+        state: signal.aborted && isAbort(error) ? 'unknown' : 'failed',
+        failure: { ...failure, ...remediesOf([operation, failure]) },
+        outcome: failure.message,
+      };
+    }
+  }
+
+  /** Nobody sees the end of an operation before `record` has returned, because a command exits when it does. */
+  beforeEnd(record: (ended: Operation) => Promise<void>): void {
+    this.#beforeEnd = record;
   }
 
   #runOf(operation: Operation, signal: AbortSignal): OperationRun {

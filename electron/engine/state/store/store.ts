@@ -158,7 +158,7 @@ export class FleetStore {
   removeCluster(clusterId: string): void {
     this.#write("DELETE FROM documents WHERE kind = 'plan' AND doc ->> '$.draft.clusterId' = ?", [clusterId]);
     this.#write(
-      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal') AND key = ?",
+      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal', 'auditCopies') AND key = ?",
       [clusterId],
     );
     this.putUnfinishedChanges(clusterId, []);

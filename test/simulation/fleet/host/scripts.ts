@@ -28,6 +28,7 @@ import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes
 import type { ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
+import * as auditLog from './audit-log.ts';
 import type { HostFiles } from './files.ts';
 import * as generations from './generations.ts';
 import * as looking from './looking.ts';
@@ -44,6 +45,8 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   closedFolder: simulated(closedFolder, () => null),
   readRecord: record.read,
   changeRecord: record.change,
+  readAuditLog: auditLog.read,
+  changeAuditLog: auditLog.change,
   findClusters: looking.clusters,
   hasFolder: simulated(hasFolder, ({ files }, path) => files.isFolder(path)),
   probeDisks: simulated(probeDisks, ({ files }, { folders, oldDataDir }) => ({

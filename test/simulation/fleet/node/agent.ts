@@ -7,7 +7,7 @@ import type {
   AgentParams,
   AgentResult,
 } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import { type PlaceName, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { auditLogOf, type PlaceName, wantsOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { HostSample, Sample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { failCall } from '../../../../cluster-node/programs/supervisor/socket-call.ts';
 import { readInstalled } from './data-folder.ts';
@@ -61,7 +61,9 @@ export class SimulatedAgent {
         pushes.push({ kind: 'nodeEvents', nodeId, boot: process.boot, events });
       }
       const node = process && { ...process.glance(), ...process.parts.meters.takePercentiles() };
-      return { service: this.#keeper.state(nodeId), node, hostFaults: [] };
+      const log = this.#keeper.machine.files.read(auditLogOf(this.#keeper.place(this.#place).node(nodeId)));
+      const auditBytes = Buffer.byteLength(log ?? '');
+      return { service: this.#keeper.state(nodeId), node, auditBytes, hostFaults: [] };
     });
     const sample = { capturedAtUnixMs: Date.now(), host: IDLE_HOST, nodes, records: this.#records() };
     return [...pushes, { kind: 'sample', sample }];

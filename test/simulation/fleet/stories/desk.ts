@@ -34,6 +34,10 @@ export class Desk {
     this.#console = this.#start(1);
   }
 
+  get fleet() {
+    return this.#console.fleet;
+  }
+
   close(): void {
     this.#console.kill();
   }

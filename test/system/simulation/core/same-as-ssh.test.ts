@@ -32,6 +32,12 @@ import {
   THERE_IS_SOMETHING,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/changes/record/ask-host.ts';
+import {
+  changeAuditLog,
+  type LogChange,
+  readAuditLog,
+  stateOfLog,
+} from '../../../../electron/engine/changes/record/audit-script.ts';
 import { lockLines } from '../../../../electron/engine/changes/record/lock-file.ts';
 import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
 import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
@@ -160,6 +166,24 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       expect(await run(hasFolder, place.nodesDir)).toBe(false);
     });
   });
+
+  it('when two consoles write and read the audit log', () =>
+    onBoth(async (stage) => {
+      const { run, place } = stage;
+      const at = (known: string) => ({ place, nodeId, known: stateOfLog(known) });
+      const change = (known: string, kind: LogChange['kind'], lines: string) =>
+        run(changeAuditLog, { ...at(known), change: { kind, text: lines } });
+      expect(await change('', 'append', '\na')).toBeNull();
+      const folder: Resource = { phase, kind: 'folder', path: place.node(nodeId).configDir, access: access(0o700) };
+      await apply(stage, [folder, file(place.node(nodeId).config, '{}')].map(step));
+      expect(await run(readAuditLog, at(''))).toMatchObject({ kind: 'added', text: '' });
+      expect(await change('', 'append', "\n'ä' $(id)")).toMatchObject({ kind: 'written' });
+      expect(await change('', 'replace', '\nlate')).toMatchObject({ kind: 'added', text: "\n'ä' $(id)" });
+      await change("\n'ä' $(id)", 'append', '\nb');
+      expect(await run(readAuditLog, at("\n'ä' $(id)"))).toMatchObject({ kind: 'added', text: '\nb' });
+      await change("\n'ä' $(id)\nb", 'replace', '\nb');
+      expect(await run(readAuditLog, at('\nlonger'))).toEqual({ kind: 'other', state: stateOfLog('\nb'), text: '\nb' });
+    }));
 
   it('when two consoles want the lock and write the record', () =>
     onBoth(async (stage) => {

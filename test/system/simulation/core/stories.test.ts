@@ -3,6 +3,7 @@ import { makeSwappable } from '../../../simulation/fleet/virtual/swap.ts';
 
 makeSwappable();
 await import('./stories/adoption.ts');
+await import('./stories/audit.ts');
 await import('./stories/checked-loss.ts');
 await import('./stories/circles.ts');
 await import('./stories/following.ts');

@@ -140,7 +140,7 @@ async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts[
   const { parts, cluster, run } = work;
   const { name, nodeId } = one.member;
   const { disabledBy } = memberOf(parts.nodes.status(cluster.clusterId), nodeId);
-  const isStopped = disabledBy.length > 0 || stoppedOnPurpose(parts.store, cluster.clusterId).has(nodeId);
+  const isStopped = disabledBy.length > 0 || stoppedOnPurpose(parts, cluster.clusterId).has(nodeId);
   // Data that an earlier release began to replace has no fence.
   const isSuperseded = unfinishedGeneration(cluster) !== null;
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {

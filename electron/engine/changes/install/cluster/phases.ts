@@ -52,7 +52,7 @@ export const leaveStopped: RolloutStep = {
   async run(rollout) {
     // A restore or recovery starts every node, and so does what finishes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
-    const purpose = stoppedOnPurpose(rollout.parts.store, rollout.cluster.clusterId);
+    const purpose = stoppedOnPurpose(rollout.parts, rollout.cluster.clusterId);
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
     await allHosts(rollout.stopped, (one) => one.planWith({ staysStopped: true }));
   },

@@ -2,8 +2,7 @@
 import type { AuditEntry } from '../../../../contract/audit.ts';
 import type { Bundle } from '../../../../contract/bundle.ts';
 import type { JournalEntry } from '../../../../contract/journal.ts';
-
-const REMOVED = '[removed]';
+import { REMOVED, SECRET_NAME, withoutSecrets } from '../../../state/audit/pure/secrets.ts';
 
 /** Any program can log a secret in any form: sudo logs whole command lines. So only these programs' lines are kept. */
 const HARMLESS_PROGRAMS =
@@ -12,21 +11,6 @@ const HARMLESS_PROGRAMS =
 const QUOTES_A_COMMAND =
   /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
 
-const SECRET_NAME = /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
-const secretForms: readonly (readonly [RegExp, string])[] = [
-  [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, REMOVED],
-  [new RegExp(String.raw`(${SECRET_NAME.source}\w{0,20}"?\s?[=:]\s?)"(?:[^"\\]|\\.)*"`, 'gi'), `$1"${REMOVED}"`],
-  [
-    new RegExp(
-      String.raw`(${SECRET_NAME.source}\w{0,20}\s?[=:]\s?|--${SECRET_NAME.source} )('[^']*'|(Bearer |Basic )?[^\s"]+)`,
-      'gi',
-    ),
-    `$1${REMOVED}`,
-  ],
-  [/(:\/\/[^\s/:@]+:)[^\s@"]+(?=@)/g, `$1${REMOVED}`],
-  [/(--user[= ][^\s:]+:)[^\s"]+/g, `$1${REMOVED}`],
-];
-
 /** `replace` is applied to every text, after its secrets were removed. */
 export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bundle {
   const journal = bundle.journal.filter(isHarmless);
@@ -34,7 +18,7 @@ export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bun
   const notice = `Host logs: other programs may log secrets. Lines omitted: ${dropped}.`;
   const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
   const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
-  const clean = (text: string) => replace(secretForms.reduce((rest, [form, by]) => rest.replace(form, by), text));
+  const clean = (text: string) => replace(withoutSecrets(text));
   return mapTexts({ ...bundle, journal, actions, missing }, clean, '') as Bundle;
 }
 
@@ -54,17 +38,18 @@ const TITLES_WITHOUT_KEYS = new Map([
 
 /**
  * The outcome of a write holds the value's digest, from which a short value can be guessed. A failure's advice may name
- * keys and this computer's files.
+ * keys and this computer's files. Another console's outcome may name machines that this console does not know.
  */
 function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
-  const entry = { ...whole, nextStep: undefined, remedies: undefined };
+  const outcome = whole.isOfOtherConsole ? null : whole.outcome;
+  const entry = { ...whole, outcome, nextStep: undefined, remedies: undefined };
   const title = TITLES_WITHOUT_KEYS.get(entry.kind);
   if (title === undefined) return entry;
   return keyNames ? { ...entry, outcome: null } : { ...entry, title, outcome: null, why: null };
 }
 
 /** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */
-const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|position)$|Ids?$/;
+const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|position|signature)$|Ids?$/;
 
 function mapTexts(value: unknown, clean: (text: string) => string, field: string): unknown {
   if (typeof value === 'string')

@@ -1,25 +1,25 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
-import { verbIn } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
 import { describeFault } from '../../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Facts } from '../../../../contract/causes.ts';
-import type { FaultView, OperationStep } from '../../../../contract/model.ts';
+import type { FaultView } from '../../../../contract/model.ts';
+import type { SharedOperation } from '../../../state/audit/pure/shared-entry.ts';
 import { endingAt, overlap } from './periods.ts';
 
 type Act = Facts['acts'][number];
-type Step = Pick<OperationStep, 'step' | 'verb' | 'startedAtUnixMs' | 'endedAtUnixMs'>;
 
 /** Keyed by the verb of a drill's step. */
-const KIND_OF_STEP: Readonly<Record<string, string>> = { failover: 'failover', restart: 'nodeRestart' };
+const KIND_OF_STEP = { failover: 'failover', restart: 'nodeRestart' };
 const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 
-/** `steps`: those of the act's operation. `faults`: all of its cluster. */
-export function actsWithin(act: Act, steps: readonly Step[], faults: readonly FaultView[]): Act[] {
+/** `moves`: those of the act's operation. `faults`: all of its cluster. */
+export function actsWithin(act: Act, moves: SharedOperation['moves'], faults: readonly FaultView[]): Act[] {
   if (act.kind !== 'drillRun' && act.kind !== 'faultInject') return [];
-  const ofSteps = steps.flatMap(({ step, verb = verbIn(step), startedAtUnixMs, endedAtUnixMs }) => {
-    const kind = KIND_OF_STEP[verb ?? ''];
-    if (kind === undefined || startedAtUnixMs === null) return [];
-    return { ...act, kind, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? act.toUnixMs };
-  });
+  const ofSteps = moves.map(({ verb, startedAtUnixMs, endedAtUnixMs }) => ({
+    ...act,
+    kind: KIND_OF_STEP[verb],
+    fromUnixMs: startedAtUnixMs,
+    toUnixMs: endedAtUnixMs ?? act.toUnixMs,
+  }));
   const ofFaults = faults.flatMap(({ kind: faultKind, nodes, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => {
     if (faultKind === 'command') return [];
     const { signal } = describeFault(faultKind);

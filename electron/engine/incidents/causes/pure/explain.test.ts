@@ -43,16 +43,12 @@ test('the slow disk is named, not the leader that waited for it', () => {
   );
 });
 
-test.for([
-  { step: 'in any words', verb: 'failover' },
-  // As earlier releases stored it.
-  { step: '2. failover follower' },
-])('a drill is named for the node that its fault killed and for its failover, and for no other node: $step', (step) => {
+test('a drill is named for the node that its fault killed and for its failover, and for no other node', () => {
   end(2, 'killed');
   end(3, 'killed');
   const period = { fromUnixMs: at(10), toUnixMs: at(50) };
   const drill = { kind: 'drillRun', title: 'Drill mine', nodeId: null, who: 'ann@desk', why: null, ...period };
-  const steps = [{ ...step, startedAtUnixMs: at(35), endedAtUnixMs: at(36) }];
+  const steps = [{ verb: 'failover' as const, startedAtUnixMs: at(35), endedAtUnixMs: at(36) }];
   const nodes = [{ nodeId: node(2).nodeId, state: 'healed' }];
   const fault = { kind: 'kill', nodes, injectedAtUnixMs: at(20), endedAtUnixMs: at(29) } as FaultView;
   facts.acts = actsWithin(drill, steps, [fault]);

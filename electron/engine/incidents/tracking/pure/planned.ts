@@ -28,7 +28,7 @@ const MAINTENANCE_MS = 10 * 60_000;
 const IDLE_AFTER_MS = 60_000;
 
 /** The times at which an operation stops excusing problems. */
-export function deadlinesOf({ kind, endedAtUnixMs }: Pick<Operation, 'kind' | 'endedAtUnixMs'>): number[] {
+export function deadlinesOf(kind: string, endedAtUnixMs: number | null): number[] {
   if (endedAtUnixMs === null || !plannedKinds.has(kind)) return [];
   return kind === 'nodeStop' ? [endedAtUnixMs, endedAtUnixMs + MAINTENANCE_MS] : [endedAtUnixMs];
 }

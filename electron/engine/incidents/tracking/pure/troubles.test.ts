@@ -6,6 +6,7 @@ import type { HostView, Operation } from '../../../../contract/model.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
 import { clusterView } from '../../../monitoring/status/views.ts';
+import type { LoggedOperation } from '../../../state/audit/pure/cluster-log.ts';
 import { SymptomLog } from './symptom-log.ts';
 import { lookAt } from './troubles.ts';
 
@@ -25,14 +26,13 @@ const NO_MARGIN = 'warn orders tolerates no further failure';
 
 interface Also extends Partial<ObservedCluster> {
   readonly health?: Partial<HostHealthSummary>;
-  readonly operations?: Operation[];
 }
 
-function look(change: Record<number, Change>, { health, operations = [], ...also }: Also = {}) {
+function look(change: Record<number, Change>, { health, ...also }: Also = {}) {
   const observed = { ...observedExample({ voters: 3, change }), ...also };
   const trend = new ClusterTrend(null);
   return lookAt(
-    { clusters: [clusterView(observed)], hosts: [host], operations, atUnixMs: NOW },
+    { clusters: [clusterView(observed)], hosts: [host], atUnixMs: NOW },
     [{ hostId: host.hostId, reasons: [], ...health } as HostHealthSummary],
     { observedOf: () => observed, trendOf: () => trend, thresholds: thresholdsSchema.parse({}) },
   );
@@ -101,8 +101,8 @@ it('reports certificates from 30 days before their end, at the first look', () =
 describe('so many seconds after the start of an operation of 20 s', () => {
   const opens = (second: number, kind: Operation['kind'], change: Record<number, Change>) => {
     const times = { startedAtUnixMs: NOW - second * 1000, endedAtUnixMs: NOW + (20 - second) * 1000 };
-    const operation = { kind, clusterId: 'c-00000001', nodeId: kind === 'nodeStop' ? nodeIdOf(3) : null, ...times };
-    return titles(change, { operations: [operation as Operation] });
+    const operation = { kind, nodeId: kind === 'nodeStop' ? nodeIdOf(3) : null, ...times };
+    return titles(change, { operations: [operation as LoggedOperation] });
   };
 
   it('a lost margin is expected, if the operation was planned', () => {

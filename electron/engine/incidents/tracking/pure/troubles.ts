@@ -15,10 +15,11 @@ import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentPeer } from '../../../monitoring/status/member-status.ts';
 import { holdingFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
 import { verdictOf } from '../../../monitoring/status/verdict.ts';
+import { endOf } from '../../../state/audit/pure/cluster-log.ts';
 import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
 import type { Look } from './symptom-log.ts';
 
-type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'operations' | 'atUnixMs'>;
+type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'atUnixMs'>;
 
 interface Sources {
   readonly observedOf: (cluster: ClusterView) => ObservedCluster;
@@ -60,7 +61,7 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sourc
   const isAccountedFor = (trouble: Trouble) => {
     if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
-    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, fleet, trendOf(cluster)));
+    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, atUnixMs, sources));
   };
   const isInjected = ({ clusterId }: Trouble) =>
     clusters.some((one) => one.clusterId === clusterId && holdingFaults(one.faults).length > 0);
@@ -94,15 +95,13 @@ function isInMaintenance(trouble: Trouble, { clusterId, maintenance, nodes }: Cl
   return isOfMaintenance(trouble, maintenance.hostId, missing);
 }
 
-function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, trend: ClusterTrend): Circumstances {
-  const acts = operations
-    .filter(({ clusterId }) => clusterId === cluster.clusterId)
-    .map(({ kind, nodeId, startedAtUnixMs, endedAtUnixMs }) => ({
-      kind,
-      nodeId,
-      fromUnixMs: startedAtUnixMs,
-      toUnixMs: endedAtUnixMs ?? atUnixMs,
-    }));
+function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, trendOf }: Sources): Circumstances {
+  const acts = (observedOf(cluster).operations ?? []).map((operation) => ({
+    kind: operation.kind,
+    nodeId: operation.nodeId,
+    fromUnixMs: operation.startedAtUnixMs,
+    toUnixMs: endOf(operation, atUnixMs) ?? atUnixMs,
+  }));
   // The operation that creates a cluster may be a larger one, which does not name it.
   if (cluster.lifecycle === 'provisioning')
     acts.push({ kind: 'clusterCreate', nodeId: null, fromUnixMs: cluster.createdAtUnixMs, toUnixMs: atUnixMs });
@@ -111,7 +110,7 @@ function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, 
     hostId,
     isStopped: condition === 'stopped',
   }));
-  return { atUnixMs, acts, nodes, clientAtUnixMs: trend.clientAtUnixMs };
+  return { atUnixMs, acts, nodes, clientAtUnixMs: trendOf(cluster).clientAtUnixMs };
 }
 
 function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): Pace {

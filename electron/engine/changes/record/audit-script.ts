@@ -1,0 +1,109 @@
+/**
+ * Reads and writes a cluster's audit log on a host. The file is next to its node's `config.json`: every release removes
+ * that folder with all its contents, and none calls a file in it foreign. The folder is never created here.
+ *
+ * The console says what it last saw, and the host prints only what was added since. A write applies only if the file is
+ * still exactly that, so the console alone decides on the file's size and contents.
+ */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { auditLogOf, type HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import type { ReadingScript, Script } from '../../hosts/port/script.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { MAX_LOG_BYTES } from '../../state/audit/pure/cluster-log.ts';
+
+/** Identifies the contents of a file, up to `MAX_LOG_BYTES`. A missing file counts as empty. */
+export const logStateSchema = z.object({
+  bytes: z.number().int().min(0).max(MAX_LOG_BYTES),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+export type LogState = z.infer<typeof logStateSchema>;
+
+export const stateOfLog = (text: string): LogState => ({
+  bytes: Buffer.byteLength(text),
+  sha256: createHash('sha256').update(text).digest('hex'),
+});
+
+export interface LogPlace {
+  readonly place: HostPlace;
+  readonly nodeId: string;
+  readonly known: LogState;
+}
+
+export interface LogChange {
+  readonly kind: 'append' | 'replace';
+  /** Whole lines. */
+  readonly text: string;
+}
+
+/**
+ * `written`: the change was made. `added`: `text` follows what the console knew. `other`: `text` is the whole file.
+ * null: the node is not installed there.
+ */
+export type LogAnswer = {
+  readonly kind: 'written' | 'added' | 'other';
+  readonly state: LogState;
+  readonly text: string;
+} | null;
+
+const limits = { timeoutMs: 30_000, maxOutputBytes: 2 * MAX_LOG_BYTES };
+
+export const readAuditLog: ReadingScript<LogPlace, LogAnswer> = {
+  name: 'readAuditLog',
+  effect: 'reads',
+  limits,
+  shell: (at) => script(at, null),
+  read: parseAnswer,
+};
+
+export const changeAuditLog: Script<LogPlace & { readonly change: LogChange }, LogAnswer> = {
+  name: 'changeAuditLog',
+  effect: 'changes',
+  limits,
+  shell: ({ change, ...at }) => script(at, change),
+  read: parseAnswer,
+};
+
+/** It holds the flock of the scripts that execute a plan, so it never writes into a folder that is being removed. */
+function script({ place, nodeId, known }: LogPlace, change: LogChange | null): string {
+  return `set -eu
+umask 077
+LC_ALL=C; export LC_ALL
+exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
+flock ${change ? '' : '-s '}-w 10 9
+log=${shellQuote(auditLogOf(place.node(nodeId)))}
+[ -f ${shellQuote(place.node(nodeId).config)} ] || { echo absent; exit 0; }
+[ ! -L "$log" ] && { [ -f "$log" ] || [ ! -e "$log" ]; } || { echo "$log is not a plain file" >&2; exit 1; }
+first() { [ ! -f "$log" ] || head -c "$1" "$log"; }
+measure() { bytes=$(first ${MAX_LOG_BYTES} | wc -c); sum=$(first ${MAX_LOG_BYTES} | sha256sum); sum=\${sum%% *}; }
+say() { printf '%s\\t%s\\t%s\\t' "$1" "$bytes" "$sum"; }
+measure
+if [ "$sum" = ${known.sha256} ]; then
+  ${change ? `${writeLines(change)}\n  measure; say written` : 'say added'}
+elif [ "$(first ${known.bytes} | sha256sum)" = '${known.sha256}  -' ]; then
+  say added; first ${MAX_LOG_BYTES} | tail -c +${known.bytes + 1} | base64 -w 0
+else
+  say other; first ${MAX_LOG_BYTES} | base64 -w 0
+fi
+echo
+`;
+}
+
+/** Nothing waits for the disk after an append: what a power cut takes is still on other hosts, and is sent again. */
+function writeLines({ kind, text }: LogChange): string {
+  const print = `printf %s ${shellQuote(Buffer.from(text).toString('base64'))} | base64 -d`;
+  if (kind === 'append') return `${print} >> "$log"`;
+  return `new=$log.synod-new; trap 'rm -f -- "$new"' EXIT; rm -f -- "$new"
+  ${print} > "$new"; sync "$new"; mv -f -- "$new" "$log"`;
+}
+
+function parseAnswer(stdout: string): LogAnswer {
+  // A login shell may print before the script does.
+  const [kind, bytes, sha256, text = ''] = (stdout.trimEnd().split('\n').at(-1) ?? '').split('\t');
+  if (kind === 'absent') return null;
+  return {
+    kind: z.enum(['written', 'added', 'other']).parse(kind),
+    state: logStateSchema.parse({ bytes: Number(bytes), sha256 }),
+    text: Buffer.from(text, 'base64').toString('utf8'),
+  };
+}

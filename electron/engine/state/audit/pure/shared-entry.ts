@@ -1,0 +1,153 @@
+/**
+ * An entry of a cluster's audit log as its hosts keep it. Steps and commands stay on the console that ran them, because
+ * they are large and may quote what an operator has typed. Any host can write such an entry, so every field is bounded.
+ */
+import * as z from 'zod';
+import { verbIn } from '../../../../../cluster-node/shared/contract/calls/earlier-releases.ts';
+import { type AuditEntry, auditEntrySchema } from '../../../../contract/audit.ts';
+import { auditSignatureSchema } from '../../../../contract/authors.ts';
+import { momentSchema } from '../../../../contract/incidents.ts';
+import { clusterIdSchema, nodeIdSchema, type Operation, type OperationStep } from '../../../../contract/model.ts';
+import { withoutSecrets } from './secrets.ts';
+
+/** An operation whose console says nothing for this long no longer counts as running. */
+export const ACTIVE_FOR_MS = 150_000;
+
+const MAX_NAME = 300;
+const MAX_TEXT = 1000;
+const MAX_LISTED = 50;
+
+const kindSchema = z.string().regex(/^[A-Za-z]{1,40}$/);
+const nameSchema = z.string().max(MAX_NAME);
+const textSchema = z.string().max(MAX_TEXT);
+
+/** What an operation means for the cluster's marks, incidents and stopped nodes. */
+const sharedOperationSchema = z.object({
+  /** Kind and title may differ from those of the entry. */
+  kind: kindSchema,
+  title: nameSchema,
+  nodeId: nodeIdSchema.nullable(),
+  /** It was ordered for hosts, which have nodes of the cluster. */
+  isOfHosts: z.boolean(),
+  /** false: it touched nothing, because its goal was already reached or it was refused. */
+  hasEffect: z.boolean(),
+  /** The nodes that it has stopped on purpose, or started. */
+  nodes: z.array(z.object({ nodeId: nodeIdSchema, isStopped: z.boolean(), atUnixMs: momentSchema })).max(MAX_LISTED),
+  /** The steps of a drill that have begun to restart a node or to move the leader. */
+  moves: z
+    .array(
+      z.object({
+        verb: z.enum(['failover', 'restart']),
+        startedAtUnixMs: momentSchema,
+        endedAtUnixMs: momentSchema.nullable(),
+      }),
+    )
+    .max(MAX_LISTED),
+  /** Its console extends this while it runs. Only counts for an entry without an end. */
+  activeUntilUnixMs: momentSchema,
+});
+export type SharedOperation = z.infer<typeof sharedOperationSchema>;
+
+export const sharedEntrySchema = z.object({
+  clusterId: clusterIdSchema,
+  operationId: z.string().regex(/^[a-z]-[a-z0-9]{8}$/),
+  /** Increases each time that its console changes the entry. */
+  version: z.number().int().min(1),
+  kind: kindSchema,
+  title: nameSchema,
+  /** Names on the console that made the change. */
+  cluster: nameSchema.nullable(),
+  host: nameSchema.nullable(),
+  who: nameSchema,
+  why: textSchema.nullable(),
+  plan: nameSchema.nullable(),
+  startedAtUnixMs: momentSchema,
+  endedAtUnixMs: momentSchema.nullable(),
+  result: auditEntrySchema.shape.result,
+  outcome: textSchema.nullable(),
+  /** Missing: the change was made without an operation. */
+  operation: sharedOperationSchema.optional(),
+});
+export type SharedEntry = z.infer<typeof sharedEntrySchema>;
+
+/** An entry in this console's copy of the log. */
+export const keptEntrySchema = z.object({
+  entry: sharedEntrySchema,
+  /** Its text on the hosts. null: this console has written it, and has not tried to send it yet. */
+  sealed: z.object({ line: z.string(), signature: auditSignatureSchema }).nullable(),
+  /** null: this console has written it. */
+  receivedAtUnixMs: z.number().nullable(),
+});
+export type KeptEntry = z.infer<typeof keptEntrySchema>;
+
+/** Their outcome has the digest of the value, from which a short value can be guessed. */
+const WRITES_VALUE = new Set(['keyPut', 'keyRestore']);
+
+export function sharedPartOf(entry: AuditEntry): Omit<SharedEntry, 'clusterId' | 'version' | 'operation'> {
+  const { operationId, kind, title, cluster, host, who, why, plan, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
+  return {
+    operationId,
+    kind,
+    title: cleaned(title, MAX_NAME),
+    cluster: cluster && cleaned(cluster, MAX_NAME),
+    host: host && cleaned(host, MAX_NAME),
+    who: cleaned(who, MAX_NAME),
+    why: why && cleaned(why, MAX_TEXT),
+    plan,
+    startedAtUnixMs,
+    endedAtUnixMs,
+    result: entry.result,
+    outcome: outcome === null || WRITES_VALUE.has(kind) ? null : cleaned(outcome, MAX_TEXT),
+  };
+}
+
+function cleaned(text: string, maxLength: number): string {
+  const clean = withoutSecrets(text);
+  return clean.length <= maxLength ? clean : `${clean.slice(0, maxLength - 1)}…`;
+}
+
+export interface Progress {
+  readonly operation: Operation;
+  /** It is about to change a host, or has done so. */
+  readonly hasBegun: boolean;
+  readonly activeUntilUnixMs: number;
+}
+
+type Member = { readonly nodeId: string; readonly hostId: string };
+
+/** `members`: those of the cluster whose log gets the entry. */
+export function sharedOperationOf(progress: Progress, members: readonly Member[]): SharedOperation {
+  const { operation, hasBegun, activeUntilUnixMs } = progress;
+  const { kind, title, nodeId, clusterId, steps, state } = operation;
+  // Its console may be killed before it can tell that the first step has run.
+  const mayAct = hasBegun && state === 'running';
+  // One that was refused has no step. One that had nothing to do has succeeded without any.
+  const wasAsked = mayAct || state === 'succeeded' || steps.some((step) => step.startedAtUnixMs !== null);
+  return {
+    kind,
+    title: cleaned(title, MAX_NAME),
+    nodeId,
+    isOfHosts: clusterId === null,
+    hasEffect: mayAct || steps.length > 0,
+    nodes: wasAsked && clusterId !== null ? members.flatMap((member) => orderFor(member, operation)) : [],
+    moves: kind === 'drillRun' ? steps.flatMap(moveOf).slice(-MAX_LISTED) : [],
+    activeUntilUnixMs,
+  };
+}
+
+function orderFor({ nodeId, hostId }: Member, operation: Operation): SharedOperation['nodes'] {
+  const { kind, startedAtUnixMs } = operation;
+  if (operation.nodeId === nodeId && ['nodeStop', 'nodeStart', 'nodeRestart', 'nodeKill'].includes(kind))
+    return [{ nodeId, isStopped: kind === 'nodeStop', atUnixMs: startedAtUnixMs }];
+  const start = operation.steps.findLast(
+    ({ step, verb = verbIn(step), state, ...on }) =>
+      on.hostId === hostId && (verb === 'start' || verb === 'restart') && ['succeeded', 'unchanged'].includes(state),
+  );
+  return start ? [{ nodeId, isStopped: false, atUnixMs: start.endedAtUnixMs ?? 0 }] : [];
+}
+
+function moveOf(row: OperationStep): SharedOperation['moves'] {
+  const { step, verb = verbIn(step), startedAtUnixMs, endedAtUnixMs } = row;
+  const isMove = (verb === 'failover' || verb === 'restart') && startedAtUnixMs !== null;
+  return isMove ? [{ verb, startedAtUnixMs, endedAtUnixMs }] : [];
+}

@@ -1,0 +1,162 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Operation, OperationStep } from '../../../contract/model.ts';
+import { NOW, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { storeWithCluster } from '../../monitoring/telemetry/store-under-test.ts';
+import type { Operations } from '../operations/operations.ts';
+import { newId } from '../store/ids.ts';
+import type { FleetStore } from '../store/store.ts';
+import { Audit } from './audit.ts';
+import { endOf } from './pure/cluster-log.ts';
+import { ACTIVE_FOR_MS } from './pure/shared-entry.ts';
+
+const clusterId = 'c-00000001';
+const [a, b] = [nodeIdOf(1), nodeIdOf(2)];
+let store: FleetStore;
+let audit: Audit;
+let nowUnixMs: number;
+let sent: number;
+let onChange: (operation: Operation) => void;
+let beforeEnd: (operation: Operation) => Promise<void>;
+
+function startEngine(): void {
+  audit = new Audit({ store, clock: () => nowUnixMs });
+  audit.sendWith(async () => void sent++);
+  audit.follow({
+    onChange: (listener: typeof onChange) => (onChange = listener),
+    beforeEnd: (record: typeof beforeEnd) => (beforeEnd = record),
+  } as unknown as Operations);
+}
+
+beforeEach(() => {
+  [nowUnixMs, sent] = [NOW, 0];
+  store = storeWithCluster(() => nowUnixMs);
+  startEngine();
+});
+
+function operation(kind: Operation['kind'], ms: number, more: Partial<Operation> = {}): Operation {
+  const times = { startedAtUnixMs: NOW + ms, endedAtUnixMs: more.state === 'running' ? null : NOW + ms + 1 };
+  const result = { state: 'succeeded', outcome: null, failure: null } as const;
+  return { operationId: newId('o'), kind, title: kind, clusterId, nodeId: a, steps: [], ...times, ...result, ...more };
+}
+
+function row(more: Partial<OperationStep> = {}): OperationStep {
+  const times = { startedAtUnixMs: NOW + 19, endedAtUnixMs: NOW + 20 };
+  const rest = { detail: null, progressRatio: null, failure: null };
+  return { hostId: 'h-00000001', host: 'host-1', step: 'Start node', state: 'succeeded', ...times, ...rest, ...more };
+}
+
+const apply = (step: Partial<OperationStep>, more: Partial<Operation> = {}) =>
+  operation('clusterCreate', 0, { nodeId: null, steps: [row(step)], ...more });
+const tell = async (one: Operation) => (one.endedAtUnixMs === null ? onChange(one) : beforeEnd(one));
+const stopped = () => [...audit.logs.stops(clusterId).keys()];
+const entries = () => audit.logs.entries(clusterId).map(({ entry }) => entry);
+
+describe('a stop', () => {
+  it('counts once it was asked for, also if its answer is lost', async () => {
+    await tell(operation('nodeStop', 10, { state: 'failed', steps: [row({ startedAtUnixMs: null })] }));
+    expect(stopped()).toEqual([]);
+    await tell(operation('nodeStop', 10, { state: 'running', steps: [row({ state: 'running' })] }));
+    expect(stopped()).toEqual([a]);
+  });
+
+  it('is on the hosts before it is made, and is withdrawn if the nodes refuse it', async () => {
+    const stop = operation('nodeStop', 10, { state: 'running' });
+    await tell(stop);
+    await audit.announce(stop.operationId);
+    expect([stopped(), sent]).toEqual([[a], 1]);
+    await tell({ ...stop, state: 'failed', endedAtUnixMs: NOW + 20 });
+    expect([stopped(), sent]).toEqual([[], 2]);
+  });
+
+  it.each<[string, Operation, string[]]>([
+    ['a backup', operation('clusterBackup', 20, { nodeId: null }), [a]],
+    ['its start', operation('nodeStart', 20), []],
+    ['a start that another console has kept out', operation('nodeStart', 20, { state: 'failed' }), [a]],
+    ['its restart', operation('nodeRestart', 20), []],
+    ['its start by an apply', apply({}), []],
+    ['its restart by an apply', apply({ verb: 'restart' }), []],
+    ['the late end of a start from before the stop', operation('nodeStart', 5), [a]],
+    ['an apply that finds it running', apply({ state: 'unchanged' }), []],
+    ['an apply that leaves it stopped', apply({ state: 'skipped' }), [a]],
+    ['another step on its host', apply({ step: 'Connect' }), [a]],
+    ['a start from before the stop', apply({ endedAtUnixMs: NOW + 5 }), [a]],
+    ['a start of another node', operation('nodeStart', 20, { nodeId: b }), [a]],
+    ['a start on another host', apply({ hostId: 'h-00000002' }), [a]],
+    ['a start in another cluster on its host', apply({}, { clusterId: 'c-00000002' }), [a]],
+  ])('after %s', async (_, later, left) => {
+    await tell(operation('nodeStop', 10));
+    await tell(later);
+    expect(stopped()).toEqual(left);
+  });
+
+  it('of a console whose clock is ahead is ended by a start here', async () => {
+    await tell(operation('nodeStop', 3_600_000));
+    const found = entries().map((entry) => ({ entry, sealed: { line: '{}', signature: 'signed' } as const }));
+    store = storeWithCluster(() => nowUnixMs);
+    startEngine();
+    audit.logs.merge(clusterId, found);
+    expect(stopped()).toEqual([a]);
+    await tell(operation('nodeStart', 20));
+    expect(stopped()).toEqual([]);
+  });
+
+  it('of an earlier release is taken over, also if its operation is gone', async () => {
+    const kept = [operation('nodeStop', 10), operation('nodeStop', 20, { nodeId: b }), operation('nodeStart', 30)];
+    const old = operation('nodeStop', 5, { nodeId: nodeIdOf(3) });
+    for (const one of [old, ...kept]) {
+      const entry = { ...one, cluster: 'orders', who: 'ann@desk', why: null, plan: null, commands: [] };
+      store.putDocument('audit', one.operationId, { ...entry, result: 'succeeded' });
+    }
+    for (const one of kept) store.putOperation(one);
+    store.putDocument('stoppedNodes', 'stoppedNodes', { [b]: NOW + 20, [nodeIdOf(3)]: NOW + 5 });
+    startEngine();
+    expect(stopped().toSorted()).toEqual([b, nodeIdOf(3)]);
+    await tell(operation('nodeStart', 40, { nodeId: nodeIdOf(3) }));
+    startEngine();
+    expect(stopped()).toEqual([b]);
+  });
+});
+
+it('sends nothing for a backup, a refused change or an apply that had nothing to do', async () => {
+  for (const one of [operation('clusterBackup', 0), operation('nodeStop', 0, { state: 'failed' }), apply({})])
+    await tell(one);
+  expect([entries().length, sent]).toEqual([3, 0]);
+});
+
+it('does not make an emergency wait for the hosts', async () => {
+  const heal = operation('faultHeal', 0, { state: 'running' });
+  await tell(heal);
+  await audit.announce(heal.operationId, 'emergency');
+  expect(sent).toBe(0);
+});
+
+it('counts an operation as running only while its console says so', async () => {
+  const restart = operation('clusterRestart', 0, { state: 'running' });
+  const end = () => audit.logs.operations(clusterId).map((one) => endOf(one, nowUnixMs));
+  await tell(restart);
+  await audit.announce(restart.operationId);
+  nowUnixMs += ACTIVE_FOR_MS - 1;
+  await audit.keepAlive();
+  nowUnixMs += ACTIVE_FOR_MS - 1;
+  expect([end(), sent]).toEqual([[null], 2]);
+  nowUnixMs += 5000;
+  expect(end()).toEqual([NOW + 2 * ACTIVE_FOR_MS - 1]);
+});
+
+it.for([{ step: 'in any words', verb: 'failover' }, { step: '2. failover follower' }])(
+  "keeps a drill's failover, also as earlier releases stored it: $step",
+  async (step) => {
+    await tell(operation('drillRun', 0, { steps: [row(step)] }));
+    expect(audit.logs.operations(clusterId)).toMatchObject([{ moves: [{ verb: 'failover' }] }]);
+  },
+);
+
+it("shares neither a value's digest, nor commands, nor what looks like a secret", async () => {
+  const about = { operationId: newId('a'), kind: 'keyPut', title: 'Write k', cluster: 'orders', plan: null };
+  await audit.of({ ...about, why: `token=hunter2 ${'x'.repeat(5000)}` }, async (log) => {
+    await log.record('host-1', 'mysql -phunter2', async () => {});
+    return 'Wrote 7 bytes (SHA-256 hunter2…)';
+  });
+  expect([entries(), sent]).toMatchObject([[{ title: 'Write k', result: 'succeeded' }], 1]);
+  expect(JSON.stringify(entries())).not.toContain('hunter2');
+});

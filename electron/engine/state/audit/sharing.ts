@@ -1,0 +1,166 @@
+/** Puts this console's audit entries into the logs of the clusters that they concern, and says when to send them. */
+import * as z from 'zod';
+import type { AuditEntry } from '../../../contract/audit.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { FleetStore } from '../store/store.ts';
+import type { ClusterLogs } from './cluster-logs.ts';
+import { ACTIVE_FOR_MS, type Progress, sharedOperationOf, sharedPartOf } from './pure/shared-entry.ts';
+
+/** Writes a cluster's log to its hosts. Returns within seconds, and never throws. */
+export type Send = (clusterId: string) => Promise<void>;
+
+interface SharingParts {
+  readonly store: FleetStore;
+  readonly logs: ClusterLogs;
+  readonly clock: () => number;
+  readonly entryOf: (operationId: string) => AuditEntry | null;
+  /** The entry of the stop of a node that began at this time. */
+  readonly stopAt: (atUnixMs: number) => AuditEntry | null;
+}
+
+/** Unless they say that they change a host, these leave the hosts untouched. Their entries go with the next change. */
+const MAY_ONLY_READ = new Set<Operation['kind']>(['clusterBackup', 'clusterCreate', 'labUp']);
+
+/** Exists once the operations of earlier releases are in the logs. */
+const IMPORTED = 'sharedAuditImported';
+/** When each stopped node was stopped, by node id. Release 0.5.0 writes it with every operation. */
+const STOPPED = 'stoppedNodes';
+const MAX_IMPORTED = 1000;
+
+export class Sharing {
+  send: Send = async () => {};
+  readonly #parts: SharingParts;
+  /** Keyed by operation id. `shared`: what the logs have of it, to skip the many changes that they do not show. */
+  readonly #running = new Map<string, Progress & { readonly shared: string }>();
+
+  constructor(parts: SharingParts) {
+    this.#parts = parts;
+  }
+
+  /** Call it once, before the first operation. */
+  takeOver(): void {
+    const { store, logs, clock } = this.#parts;
+    for (const { entry, receivedAtUnixMs } of logs.all()) {
+      const { operation, endedAtUnixMs } = entry;
+      const wasKilled = receivedAtUnixMs === null && endedAtUnixMs === null && operation !== undefined;
+      if (wasKilled && operation.activeUntilUnixMs > clock())
+        logs.write({ ...entry, operation: { ...operation, activeUntilUnixMs: clock() } });
+    }
+    const stopped = store.getDocument(STOPPED, STOPPED, z.record(z.string(), z.number()));
+    if (stopped !== null || store.getDocument(IMPORTED, IMPORTED, z.boolean()) === null)
+      store.transaction(() => this.#import(stopped ?? {}));
+  }
+
+  #import(stopped: Readonly<Record<string, number>>): void {
+    const { store, logs } = this.#parts;
+    const known = new Set(logs.all().map(({ entry }) => entry.operationId));
+    const operations = store.listOperations(MAX_IMPORTED).reverse();
+    for (const operation of operations.filter(({ operationId }) => !known.has(operationId)))
+      this.#share({ operation, hasBegun: false, activeUntilUnixMs: operation.endedAtUnixMs ?? 0 });
+    // A stop outlasts its operation, of which the store keeps only the newest.
+    for (const [nodeId, atUnixMs] of Object.entries(stopped)) {
+      const member = store.getMember(nodeId);
+      if (member === null || logs.stops(member.clusterId).has(nodeId)) continue;
+      const entry = this.#parts.stopAt(atUnixMs);
+      if (entry === null || known.has(entry.operationId)) continue;
+      const { operationId, title, startedAtUnixMs, endedAtUnixMs, outcome } = entry;
+      const { clusterId } = member;
+      const about = { operationId, title, startedAtUnixMs, endedAtUnixMs, outcome, clusterId, nodeId };
+      const operation: Operation = { ...about, kind: 'nodeStop', state: 'succeeded', steps: [], failure: null };
+      this.#share({ operation, hasBegun: false, activeUntilUnixMs: atUnixMs });
+    }
+    store.removeDocument(STOPPED, STOPPED);
+    store.putDocument(IMPORTED, IMPORTED, true);
+  }
+
+  /** For a change without an operation. Returns a function that sends it. */
+  takeAct(entry: AuditEntry): () => Promise<void> {
+    const { store, logs } = this.#parts;
+    const clusterIds = store.listClusters().flatMap(({ name, clusterId }) => (name === entry.cluster ? clusterId : []));
+    for (const clusterId of clusterIds) logs.write({ ...sharedPartOf(entry), clusterId });
+    return () => this.#sendTo(clusterIds);
+  }
+
+  takeRunning(operation: Operation): void {
+    const activeUntilUnixMs = operation.startedAtUnixMs + ACTIVE_FOR_MS;
+    const before = this.#running.get(operation.operationId) ?? { hasBegun: false, activeUntilUnixMs, shared: '' };
+    const progress = { ...before, operation };
+    const parts = this.#clustersOf(operation, null).map((clusterId) => [clusterId, this.#partFor(clusterId, progress)]);
+    const shared = JSON.stringify(parts);
+    this.#running.set(operation.operationId, { ...progress, shared });
+    if (shared !== progress.shared) this.#share(progress);
+  }
+
+  isRunning(operationId: string): boolean {
+    return this.#running.has(operationId);
+  }
+
+  /** The entry of a running operation has changed. */
+  refresh(operationId: string): void {
+    const progress = this.#running.get(operationId);
+    if (progress) this.#share(progress);
+  }
+
+  /** The operation is about to change a host. Returns a function that tells the hosts. */
+  begin(operationId: string): () => Promise<void> {
+    const before = this.#running.get(operationId);
+    const progress = before && !before.hasBegun ? { ...before, hasBegun: true } : null;
+    if (progress) this.#running.set(operationId, progress);
+    const clusterIds = progress ? this.#share(progress) : [];
+    return () => this.#sendTo(clusterIds);
+  }
+
+  /** Tells the other consoles that the long operations still run. Call it several times within `ACTIVE_FOR_MS`. */
+  async keepAlive(): Promise<void> {
+    const nowUnixMs = this.#parts.clock();
+    const due = [...this.#running.values()].filter((one) => one.activeUntilUnixMs - nowUnixMs < ACTIVE_FOR_MS / 2);
+    const clusterIds = due.flatMap((before) => {
+      const progress = { ...before, activeUntilUnixMs: nowUnixMs + ACTIVE_FOR_MS };
+      this.#running.set(progress.operation.operationId, progress);
+      const concerned = this.#share(progress);
+      return progress.hasBegun ? concerned : [];
+    });
+    await this.#sendTo([...new Set(clusterIds)]);
+  }
+
+  /** An operation that was refused has not touched the hosts, and its entry does not either. */
+  async end(operation: Operation): Promise<void> {
+    const { operationId, kind, state, endedAtUnixMs } = operation;
+    const hasBegun = this.#running.get(operationId)?.hasBegun ?? false;
+    this.#running.delete(operationId);
+    const clusterIds = this.#share({ operation, hasBegun, activeUntilUnixMs: endedAtUnixMs ?? 0 });
+    if (hasBegun || (state === 'succeeded' && !MAY_ONLY_READ.has(kind))) await this.#sendTo(clusterIds);
+  }
+
+  /** Returns the ids of the clusters whose logs have it. */
+  #share(progress: Progress): string[] {
+    const entry = this.#parts.entryOf(progress.operation.operationId);
+    if (entry === null) return [];
+    const clusterIds = this.#clustersOf(progress.operation, entry);
+    for (const clusterId of clusterIds)
+      this.#parts.logs.write({ ...sharedPartOf(entry), clusterId, operation: this.#partFor(clusterId, progress) });
+    return clusterIds;
+  }
+
+  #partFor(clusterId: string, progress: Progress) {
+    return sharedOperationOf(progress, this.#parts.store.listMembers(clusterId));
+  }
+
+  /** An operation on hosts concerns the clusters on them. A backup names its cluster only in its entry. */
+  #clustersOf({ clusterId, steps, startedAtUnixMs }: Operation, entry: AuditEntry | null): string[] {
+    const { store } = this.#parts;
+    if (clusterId !== null) return store.getCluster(clusterId) === null ? [] : [clusterId];
+    const hostIds = new Set(steps.flatMap(({ hostId }) => hostId ?? []));
+    return store
+      .listClusters()
+      .filter(({ createdAtUnixMs }) => createdAtUnixMs <= startedAtUnixMs)
+      .filter(
+        (one) => one.name === entry?.cluster || store.listMembers(one.clusterId).some((m) => hostIds.has(m.hostId)),
+      )
+      .map((one) => one.clusterId);
+  }
+
+  async #sendTo(clusterIds: readonly string[]): Promise<void> {
+    await Promise.all(clusterIds.map((clusterId) => this.send(clusterId)));
+  }
+}

@@ -1,0 +1,144 @@
+/** The hosts keep one audit log for all consoles. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect } from 'vitest';
+import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import { auditLogOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { thresholdsSchema } from '../../../../../electron/contract/incidents.ts';
+import { lookAt } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
+import { MAX_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { story } from '../../../../simulation/fleet/stories/story.ts';
+
+/** It does not have the CA key. */
+async function adopted(stage: Stage, hosts?: number[]): Promise<Desk> {
+  const desk = await stage.newConsole(hosts);
+  await desk.adopt();
+  await desk.view(({ nodes }) => nodes.some(({ sample }) => sample !== null));
+  return desk;
+}
+
+/** The entries of other consoles, oldest first. */
+async function othersAt({ calls }: Desk): Promise<string[]> {
+  const entries = (await calls.audit.list({ limit: 10_000 })).filter(({ isOfOtherConsole }) => isOfOtherConsole);
+  return entries.reverse().map(({ kind, result, signature }) => `${kind} ${result} ${signature}`);
+}
+
+async function logOn(number: number, desk: Desk, stage: Stage) {
+  const path = auditLogOf(stage.place.node((await desk.nodeOn(number)).nodeId));
+  const { files } = stage.host(number);
+  return { read: () => files.text(path) ?? '', write: (text: string) => files.write(path, text) };
+}
+
+const usual = { peerPort: null, clientPort: null, dataFolder: null };
+const CREATED = 'clusterCreate succeeded signed';
+
+describe('the audit log of a cluster', () => {
+  story('shows each console the changes of the other, once, and who has stopped a node', async (ann, stage) => {
+    const bob = await adopted(stage);
+    const { clusterId } = ann;
+    const { nodeId } = await ann.nodeOn(3);
+    await ann.done(ann.calls.actions.run({ kind: 'nodeStop', clusterId, nodeId, why: 'new disk' }));
+    const stoppedBy = { who: 'operator@console', why: 'new disk', signature: 'signed' };
+    expect(await othersAt(bob)).toEqual([CREATED, 'nodeStop succeeded signed']);
+    await bob.view(({ nodes }) => nodes.some((node) => node.stoppedBy !== undefined));
+    expect(await bob.nodeOn(3)).toMatchObject({ stoppedBy });
+    await bob.done(bob.act('nodeStart', 3));
+    expect(await othersAt(ann)).toEqual(['nodeStart succeeded unsigned']);
+  });
+
+  story('makes another console leave a stopped node stopped', async (ann, stage) => {
+    const passphrase = 'a simulated passphrase';
+    const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+    const bob = await adopted(stage);
+    await bob.calls.clusters.importKeys({ sealed, passphrase });
+    await ann.done(ann.act('nodeStop', 3));
+    await bob.reopen();
+    await bob.ended(bob.rotate());
+    expect(await bob.nodeOn(3)).toMatchObject({ condition: 'stopped' });
+  });
+
+  story("keeps a rolling restart out of another console's troubles", async (ann, stage) => {
+    const bob = await adopted(stage);
+    await bob.whole();
+    const trend = new ClusterTrend(null);
+    const unplannedAt = () => {
+      const { fleet } = bob;
+      const sources = { trendOf: () => trend, thresholds: thresholdsSchema.parse({}) };
+      const look = lookAt(fleet.snapshot(), [], { ...sources, observedOf: (one) => fleet.observed(one.clusterId) });
+      return look.troubles.map((trouble) => !look.isPlanned(trouble));
+    };
+    await ann.reaches('Lock', ann.restart());
+    while (stage.nodes.running().length === 3) await sleep(1);
+    // The restart stands still with one node down.
+    const host = stage.hosts.all.find((one) => !stage.nodes.running().some(({ machine }) => machine === one));
+    ann.close();
+    host?.powerOff();
+    await sleep(10_000);
+    expect(new Set(unplannedAt())).toEqual(new Set([false]));
+    expect(await othersAt(bob)).toEqual([CREATED, 'clusterRestart unknown signed']);
+    await sleep(150_000);
+    expect(unplannedAt()).toContain(true);
+  });
+
+  story('does not wait for a dead host, which catches up with the next change of any console', async (ann, stage) => {
+    const bob = await adopted(stage);
+    const log = await logOn(3, ann, stage);
+    const { nodeId } = await ann.nodeOn(1);
+    const start = async (desk: Desk, why: string) => {
+      const sinceMs = Date.now();
+      await desk.done(desk.calls.actions.run({ kind: 'nodeStart', clusterId: desk.clusterId, nodeId, why }));
+      return Date.now() - sinceMs;
+    };
+    stage.powerOff(3);
+    await ann.reopen();
+    expect(await start(ann, 'missed')).toBeLessThan(500);
+    ann.close();
+    stage.powerOn(3);
+    await bob.reopen();
+    await othersAt(bob);
+    expect(log.read()).not.toContain('missed');
+    await start(bob, 'later');
+    expect(log.read()).toContain('missed');
+  });
+
+  story('outlives the hosts on which it began, and is removed with each node', async (ann, stage) => {
+    const { nodeId } = await ann.nodeOn(1);
+    const change = { kind: 'replace', clusterId: ann.clusterId, nodeId, hostId: ann.hostId(4), ...usual } as const;
+    await ann.done(ann.changeMembers(change, 'node-1'));
+    expect((await logOn(4, ann, stage)).read()).toContain('clusterCreate');
+    await ann.done(ann.destroy());
+    await sleep(5000);
+    for (const number of [1, 2, 3, 4]) expect(stage.host(number).files.find(stage.place.roots[0] ?? '')).toEqual([]);
+  });
+
+  story('shows no forged or damaged line as signed, and stays within its bound', async (ann, stage) => {
+    const log = await logOn(1, ann, stage);
+    const real = JSON.parse(log.read().split('\n').at(-1) ?? '') as { signature: object };
+    const forged = [
+      { ...real, operationId: 'o-altered1', kind: 'altered' },
+      { ...real, version: 99, result: 'failed', signature: undefined },
+      { ...real, operationId: 'o-stripped', kind: 'stripped', signature: 'signed' },
+      { ...real, operationId: 'o-otherca1', kind: 'otherCa', signature: { ...real.signature, authority: 'AA' } },
+      { ...real, operationId: 'o-nodate01', kind: 'noDate', startedAtUnixMs: 1e300, signature: undefined },
+      { ...real, operationId: 'o-cluster1', kind: 'elsewhere', clusterId: 'c-00000000', signature: undefined },
+    ].map((one) => JSON.stringify(one));
+    log.write([...forged, 'null', '{"torn', 'x'.repeat(MAX_LOG_BYTES)].join('\n'));
+    const bob = await adopted(stage);
+    const shown = [CREATED, 'otherCa succeeded unverified', 'stripped succeeded unsigned'];
+    expect((await othersAt(bob)).toSorted()).toEqual(shown);
+    await bob.done(bob.act('nodeStop', 3));
+    expect(log.read().length).toBeLessThan(10_000);
+    expect(log.read()).toContain('nodeStop');
+  });
+
+  story('calls the entries of a replaced CA unverified, on every console', async (ann, stage) => {
+    await ann.done(ann.rotate({ authority: true }));
+    const shown = ['clusterCreate succeeded unverified', 'certificatesRotate succeeded signed'];
+    expect(await othersAt(await adopted(stage))).toEqual(shown);
+    expect(await ann.calls.audit.list({ limit: 2 })).toMatchObject([
+      { signature: 'signed' },
+      { signature: 'unverified' },
+    ]);
+  });
+});
