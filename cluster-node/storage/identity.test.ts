@@ -11,7 +11,8 @@ import { segmentFile } from './log/commands.ts';
 import { encodeKnownDisks, encodeQuarantine, parseKnownDisks, parseQuarantine } from './notes.ts';
 import { segmentsIn } from './open-log.ts';
 import { accepted, open, openSmall, segmentPaths } from './storage-under-test.ts';
-import { readSuperblock, type Superblock, superblockCopies, writeSuperblock } from './superblock.ts';
+import { superblockCopies } from '../shared/formats/superblock-format.ts';
+import { readSuperblock, type Superblock, writeSuperblock } from './superblock.ts';
 import { checkSupersededNote, refuseSuperseded } from './superseded.ts';
 
 let root: string;

@@ -13,7 +13,8 @@ import { type RecordHeader, type RecordKind, recordKinds, saltOf } from '../../s
 import { type RecoveredLog, recoverLog } from '../../storage/log/scan.ts';
 import { scanSegment } from '../../storage/log/segment-scan.ts';
 import { productSizes } from '../../storage/sizes.ts';
-import { decodeSuperblock, type Superblock, superblockCopies } from '../../storage/superblock.ts';
+import { superblockCopies } from '../../shared/formats/superblock-format.ts';
+import { decodeSuperblock, type Superblock } from '../../storage/superblock.ts';
 import { type BesideTheLog, besideTheLog, troublesOf } from './beside-the-log.ts';
 
 export interface SegmentReport {

@@ -10,7 +10,8 @@ import { decodeMark } from '../../../storage/log/mark.ts';
 import { saltOf } from '../../../storage/log/record.ts';
 import { entryAt, type RecoveredLog, recoverLog } from '../../../storage/log/scan.ts';
 import { productSizes } from '../../../storage/sizes.ts';
-import { STORAGE_FORMAT, superblockCopies } from '../../../storage/superblock.ts';
+import { superblockCopies } from '../../../shared/formats/superblock-format.ts';
+import { STORAGE_FORMAT } from '../../../storage/superblock.ts';
 
 const identitySchema = z.object({
   formatVersion: z.literal(STORAGE_FORMAT).optional(),

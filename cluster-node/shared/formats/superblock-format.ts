@@ -1,0 +1,58 @@
+/**
+ * The superblock names the owner of a data folder. It has four equal copies, one per 4 KiB block, so that one bad sector
+ * cannot make the node forget who it is; two must agree. Every release has written it in this form.
+ */
+import * as z from 'zod';
+import { digestOf } from '../basics/digest.ts';
+
+const COPIES = 4;
+const COPY_BYTES = 4096;
+const HEADER_BYTES = 8;
+export const SUPERBLOCK_BYTES = COPIES * COPY_BYTES;
+
+/** `clusterId` includes the generation (contract/cluster/generation.ts). */
+const dataOwnerSchema = z.object({ clusterId: z.string(), nodeId: z.string() });
+export type DataOwner = z.infer<typeof dataOwnerSchema>;
+
+export function encodeSuperblock(json: string): Uint8Array {
+  const text = new TextEncoder().encode(json);
+  const file = new Uint8Array(SUPERBLOCK_BYTES);
+  const view = new DataView(file.buffer);
+  for (let at = 0; at < SUPERBLOCK_BYTES; at += COPY_BYTES) {
+    view.setUint32(at, text.length, true);
+    view.setUint32(at + 4, digestOf(text), true);
+    file.set(text, at + HEADER_BYTES);
+  }
+  return file;
+}
+
+/** The text of each copy; null where it fails its check. */
+export function superblockCopies(file: Uint8Array): (string | null)[] {
+  return Array.from({ length: COPIES }, (_, index) =>
+    readCopy(file.subarray(index * COPY_BYTES, (index + 1) * COPY_BYTES)),
+  );
+}
+
+/** null: no two copies agree. */
+export function agreedCopy(file: Uint8Array): string | null {
+  const copies = superblockCopies(file);
+  return copies.find((text, index) => text !== null && copies.indexOf(text) !== index) ?? null;
+}
+
+/** Takes the JSON of a superblock or of a node's configuration. null: it is missing or damaged. */
+export function ownerIn(json: string | null | undefined): DataOwner | null {
+  try {
+    return dataOwnerSchema.parse(JSON.parse(json ?? ''));
+  } catch {
+    return null;
+  }
+}
+
+function readCopy(copy: Uint8Array): string | null {
+  if (copy.length < COPY_BYTES) return null;
+  const view = new DataView(copy.buffer, copy.byteOffset);
+  const length = view.getUint32(0, true);
+  if (length === 0 || length > COPY_BYTES - HEADER_BYTES) return null;
+  const text = copy.subarray(HEADER_BYTES, HEADER_BYTES + length);
+  return digestOf(text) === view.getUint32(4, true) ? new TextDecoder().decode(text) : null;
+}
