@@ -43,6 +43,24 @@ export function parseKnownDisks(text: string): DisksByMember {
   return disks;
 }
 
+/** Adds the newer figures in the text of `LATEST_DISKS_FILE`. That copy is not synced, so it may be damaged. */
+export function withLatestDisks(disks: DisksByMember, copy: string): DisksByMember {
+  let latest: DisksByMember;
+  try {
+    latest = parseKnownDisks(copy.slice(0, copy.indexOf('\n')));
+  } catch {
+    return disks;
+  }
+  const newest = Object.entries(disks).map(([slot, disk]) => {
+    const newer = latest[slot];
+    return [
+      slot,
+      newer?.incarnation === disk.incarnation && newer.syncedUpTo > disk.syncedUpTo ? newer : disk,
+    ] as const;
+  });
+  return Object.fromEntries(newest);
+}
+
 const quarantineSchema = z.object({
   /** Snapshots above this slot must not be used. */
   trustedUpTo: z.number().int().min(0),

@@ -16,6 +16,7 @@ import {
   type KnownDisk,
   LATEST_DISKS_FILE,
   parseKnownDisks,
+  withLatestDisks,
 } from '../../storage/notes.ts';
 
 /**
@@ -47,16 +48,8 @@ export class KnownDisks {
       throw error;
     });
     const disks = text === null ? {} : parse(path, text, onTrouble);
-    const latest = await readFile(join(dataDir, LATEST_DISKS_FILE), 'utf8')
-      .then((copy) => parseKnownDisks(copy.slice(0, copy.indexOf('\n'))))
-      .catch((): DisksByMember => ({}));
-    const known = Object.entries(disks).map(([slot, disk]): [MemberSlot, KnownDisk] => {
-      const newer = latest[slot];
-      return [
-        Number(slot),
-        newer?.incarnation === disk.incarnation && newer.syncedUpTo > disk.syncedUpTo ? newer : disk,
-      ];
-    });
+    const copy = await readFile(join(dataDir, LATEST_DISKS_FILE), 'utf8').catch(() => '');
+    const known = Object.entries(withLatestDisks(disks, copy)).map(([slot, disk]) => [Number(slot), disk] as const);
     return new KnownDisks(path, new Map(known), onTrouble);
   }
 

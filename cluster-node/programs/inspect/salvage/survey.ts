@@ -12,7 +12,7 @@ import { LogNotes } from '../../../server/state/log-notes.ts';
 import { readQuarantine } from '../../../server/state/quarantine.ts';
 import { DataDamagedError } from '../../../storage/errors.ts';
 import { KNOWN_DISKS_FILE } from '../../../shared/contract/host/host-layout.ts';
-import { parseKnownDisks } from '../../../storage/notes.ts';
+import { LATEST_DISKS_FILE, parseKnownDisks, withLatestDisks } from '../../../storage/notes.ts';
 import { readSnapshotFile, type SnapshotInfo, verifySnapshotFile } from '../../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
 import { caughtUpTimes } from './caught-up-times.ts';
@@ -40,14 +40,17 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
     damaged,
     isWhole: log !== null && log.amnesia === null && faulty.length === 0,
     ...(identity && log && { mark: { incarnation: identity.incarnation, syncedUpTo: log.position.nextNumber - 1 } }),
-    peerMarks: await readFile(join(source.dataDir, KNOWN_DISKS_FILE), 'utf8')
-      .then(parseKnownDisks)
-      .catch(() => ({})),
+    peerMarks: await peerMarksIn(source.dataDir).catch(() => ({})),
     ...(await differencesIn(source.dataDir)),
     caughtUp: await caughtUpTimes(source.dataDir, parseGenerationId(generationId ?? '').number),
     nowUnixMs: Date.now(),
     troubles,
   };
+}
+
+async function peerMarksIn(dataDir: string): Promise<DiskSurvey['peerMarks']> {
+  const read = (name: string) => readFile(join(dataDir, name), 'utf8');
+  return withLatestDisks(parseKnownDisks(await read(KNOWN_DISKS_FILE)), await read(LATEST_DISKS_FILE).catch(() => ''));
 }
 
 async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differsAt' | 'differsFrom'>> {
