@@ -109,7 +109,8 @@ type Place = readonly [node: string, host: string];
 
 let stopCalling = () => {};
 
-export const cases: Readonly<Record<Runbook, RunbookCase>> = {
+/** A reinstalled host needs its own users and host key, so reinstalled.test.ts follows that runbook. */
+export const cases: Readonly<Record<Exclude<Runbook, 'host-reinstalled'>, RunbookCase>> = {
   'keys-deleted': {
     // In test/system/clients/namespace-undo.test.ts.
     elsewhere: ['If a Kubernetes namespace was deleted'],

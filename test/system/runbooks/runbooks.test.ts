@@ -1,7 +1,6 @@
 /** Each runbook is followed on a cluster that has its trouble: every command as written, then a client's write and read. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { until } from '../../fixtures/until.ts';
 import { cases, type Testbed } from './cases.ts';
@@ -44,7 +43,7 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
     return true;
   }
 
-  it.for(Object.keys(cases) as Runbook[])('%s', async (runbook, { skip }) => {
+  it.for(Object.keys(cases) as (keyof typeof cases)[])('%s', async (runbook, { skip }) => {
     const { before, after = {}, elsewhere = [], obstacle } = cases[runbook];
     const why = obstacle?.(site) ?? null;
     skip(why !== null, why ?? '');

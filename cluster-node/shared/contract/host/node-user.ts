@@ -1,7 +1,7 @@
 /**
  * Shell functions for root in the system place. The node's user controls `BASE/synod/NODE-ID`, where BASE is /var/lib,
  * /run or a chosen data folder, and can replace anything in it with a symbolic link between a check and a write. So
- * files there are changed as that user. Root only creates folders and sets their owner, always through its working
+ * files there are changed as that user. Root only creates folders and sets owners, always through its working
  * directory, which no link can redirect.
  */
 import { SYSTEM_USER } from './host-layout.ts';
@@ -39,6 +39,19 @@ const HAND_OVER = `hand_over() (
   [ -z "$failed" ] || { echo "a folder in $1 cannot be given to the user ${SYSTEM_USER}: $failed" >&2; exit 1; }
 )`;
 
+/**
+ * `hand_over_files PATH` also gives it the files of its predecessor on a reinstalled host, whose ID may be another. It
+ * leaves out root's files and hard links, and `--from` checks the owner again on the file that is changed.
+ */
+const HAND_OVER_FILES = `hand_over_files() (
+  hand_over "$1" && enter "$1" || exit 1
+  set -- .; [ ! -d data ] || set -- . ./data
+  for uid in $(find "$@" -xdev -type f ! -user ${SYSTEM_USER} ! -uid 0 -printf '%U\\n' | sort -u); do
+    PATH=/usr/bin:/bin find "$@" -xdev -type f -links 1 -uid "$uid" -execdir chown -h --from="$uid" ${SYSTEM_USER}:${SYSTEM_USER} {} + || exit 1
+  done
+  sync -f "$@"
+)`;
+
 /** `open_to_node PATH` fails if the node's user cannot get there. A script would take the data for missing. */
 const OPEN_TO_NODE = `open_to_node() {
   [ -d "$1" ] || return 0
@@ -69,6 +82,7 @@ export const NODE_USER_FUNCTIONS = [
   AS_NODE_FUNCTION,
   ENTER,
   HAND_OVER,
+  HAND_OVER_FILES,
   OPEN_TO_NODE,
   MAKE_FOLDER,
   REMOVE_NODE_FOLDER,

@@ -11,6 +11,7 @@ import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
+import { refuseOlderCopies } from '../data-folders/older-copies.ts';
 import { setLifecycle } from '../generations/phases.ts';
 import { refuseEmptied } from '../install/cluster/emptied.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from '../install/cluster/hosts-away.ts';
@@ -102,6 +103,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     phase.captureHosts,
     phase.ensureAuthority,
     lockIfNeeded,
+    refuseOlderCopies,
     { ...putMovedDataBack, says: sayLeftovers(leftovers).putBack },
     phase.issueCertificates,
     { ...phase.installFiles, says: says.install },

@@ -20,9 +20,11 @@ import {
   salvageArguments,
 } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/cluster/snapshot-preamble.ts';
+import type { DataOwner } from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';
+import { parseDataOwner, superblockLines } from '../install/plan/data-owner.ts';
 
 export interface SalvageInput {
   readonly source: SalvageSource;
@@ -73,19 +75,29 @@ done\n`,
   read: (stdout) => stdout.split('\n').flatMap((line) => snapshotRevisionIn(Buffer.from(line, 'base64')) ?? []),
 };
 
+interface DataFolders {
+  readonly paths: readonly string[];
+  readonly isWritable: boolean;
+  readonly supersededBy: string | undefined;
+  /** A folder on the way to the data that the login cannot enter. */
+  readonly closed: string | undefined;
+  /** null: the host has a runtime. Otherwise only the superblock can be read. */
+  readonly withoutRuntime: { readonly owner: DataOwner | null } | null;
+}
+
 /**
  * The folders that hold a node's data. During a move, that is the one that ends with ".moved". The data of `generation`
  * and its fence are found even if they were set aside. `withSetAside` adds the folders of all other generations.
  */
 export const listDataFolders: ReadingScript<
-  { readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
-  { readonly paths: readonly string[]; readonly isWritable: boolean; readonly supersededBy: string | undefined }
+  { readonly place: HostPlace; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
+  DataFolders
 > = {
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that does not list a folder in this time hangs.
   limits: { patienceMs: limitMs.doubtfulDisk },
-  shell: ({ dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
+  shell: ({ place, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
 aside=${shellQuote(setAsideIn(dataDir, generation))}
 for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : '"$aside" "$aside".*'}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
@@ -96,13 +108,22 @@ done
 for folder in "$data" "$aside" "$aside".*; do
   printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_FILE}" 2>/dev/null)"
 done
+for node in ${shellQuote(place.roots[0] ?? '')}/runtime/*/node; do [ ! -x "$node" ] || break; done
+[ -x "$node" ] || { echo noRuntime; ${superblockLines}; }
 while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 [ ! -w "$data" ] || echo writable
+[ ! -d "$data" ] || [ -x "$data" ] || printf 'closed\\t%s\\n' "$data"
 `,
   read: (stdout) => {
     const lines = stdout.split('\n');
     const paths = lines.flatMap((line) => /^folder\t(.+)$/.exec(line)?.[1] ?? []);
-    return { paths, isWritable: lines.includes('writable'), supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1] };
+    return {
+      paths,
+      isWritable: lines.includes('writable'),
+      supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1],
+      closed: /^closed\t(.+)$/m.exec(stdout)?.[1],
+      withoutRuntime: lines.includes('noRuntime') ? { owner: parseDataOwner(stdout) } : null,
+    };
   },
 };
 

@@ -19,18 +19,25 @@ export function accountOf(facts: Facts): LossAccount {
   const { chosenUpTo, upTo } = plan;
   const isComplete = plan.isComplete && rivalSince(facts) === null;
   const emptySlots = countSlots(plan.empty);
+  const waiting = facts.nodes.flatMap((node) => (node.unread ? node.host : []));
   const figures: Figures = {
     generation,
     chosenUpTo,
     acceptedSlots: upTo - chosenUpTo - emptySlots,
     emptySlots,
-    lostSlots: Math.max(0, chosenAnywhere(facts) - upTo),
+    // A loss that appears once the other disks are read must be accepted anew.
+    lostSlots: waiting.length > 0 ? 0 : Math.max(0, chosenAnywhere(facts) - upTo),
     isComplete,
     knownUntilUnixMs: isComplete || plan.isOneSide ? null : knownUntil(facts),
   };
   const entry = (label: string, text: string, details: string[] = []) => ({ label, text, details });
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
   const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Possibly lost';
+  const notRead = `The data on ${listed(waiting)}. The recovery first installs a runtime there, then reads that data and uses it too. Until then, it is unknown which writes are kept.`;
+  if (waiting.length > 0) {
+    const read = chosenUpTo === 0 ? [] : [entry('Certainly chosen', sayChosen(facts))];
+    return { ...figures, entries: [...read, entry('Not read yet', notRead)] };
+  }
   const entries = [
     entry('Certainly chosen', sayChosen(facts)),
     entry('Possibly acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),

@@ -8,6 +8,8 @@ import { type Folder, type NodeOnHost, type Reading, reachNode, surveyFolder } f
 import type { Disk } from '../data-folders/salvage.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
+import { belongsTo } from '../install/plan/data-owner.ts';
+import { sayGiveBack } from '../install/plan/obstacles.ts';
 import { configuredDataDir } from '../members/move-scripts.ts';
 
 export interface FoundNode {
@@ -16,6 +18,8 @@ export interface FoundNode {
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
   readonly trouble: { readonly kind: 'away' | 'unreadable'; readonly text: string } | null;
   readonly isWritable: boolean;
+  /** It has data, which cannot be read until its host has a runtime. `generationId` null: it has no intact superblock. */
+  readonly unread?: { readonly generationId: string | null };
   /** Its host has no data, no configuration, and not the fence with which the present generation began. */
   readonly isEmptied?: boolean;
   /** The id of the generation for which its data was fenced. */
@@ -38,25 +42,33 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
   let on: NodeOnHost | null = null;
   try {
     on = await reachNode(parts, { cluster, member }, signal);
-    const { dataDir, login } = on;
-    const { paths, isWritable, supersededBy } = await parts.port.read(
+    const { place, dataDir, login } = on;
+    const { paths, isWritable, supersededBy, closed, withoutRuntime } = await parts.port.read(
       listDataFolders,
-      { dataDir, generation: generationOf(cluster), withSetAside },
+      { place, dataDir, generation: generationOf(cluster), withSetAside },
       { login, signal },
     );
+    const unreadable = (text: string) => notRead(parts, member, { kind: 'unreadable', text });
+    if (closed !== undefined) {
+      const { user } = on.host;
+      return unreadable(`${user} cannot enter ${closed}. ${sayGiveBack(user, [closed]).slice(0, -1)}`);
+    }
     const { dataFolder } = member;
     if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
-      return notRead(parts, member, {
-        kind: 'unreadable',
-        text: `there is no directory ${dataFolder}: mount its disk, or create the directory`,
-      });
+      return unreadable(`there is no directory ${dataFolder}: mount its disk, or create the directory`);
+    const ofOthers = `${dataDir} holds another node's data`;
+    if (paths.length > 0 && withoutRuntime !== null) {
+      const { owner } = withoutRuntime;
+      if (owner !== null && !belongsTo(owner, member)) return unreadable(ofOthers);
+      const unread = { generationId: owner?.clusterId ?? null };
+      return { member, host: on.host.name, trouble: null, isWritable, supersededBy, unread, disks: [] };
+    }
     const disks: FolderDisk[] = [];
     for (const path of paths) {
       const source = { on, path };
       disks.push({ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, search) });
     }
-    const foreign = disks.find(({ survey }) => !isOwn(survey, member));
-    if (foreign) return notRead(parts, member, { kind: 'unreadable', text: `${on.dataDir} holds another node's data` });
+    if (disks.some(({ survey }) => !isOwn(survey, member))) return unreadable(ofOthers);
     const { config } = on.place.node(member.nodeId);
     const isEmptied =
       paths.length === 0 &&

@@ -263,7 +263,7 @@ describe('the plan of a recovery', () => {
     expect(recovery.planLater?.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
       confirms: { name: 'orders' },
       lock: { nodeIds: agreed.survivors },
-      steps: [{ title: expect.stringContaining('CA key') }],
+      steps: [{ title: expect.stringContaining('CA key') }, { title: expect.stringContaining('runtime') }],
     });
   });
 

@@ -16,6 +16,7 @@ import { lookAgain } from '../runner/data-consent.ts';
 import { accountOf } from './account.ts';
 import { consentOf } from './consent.ts';
 import { findFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
+import { installMissingRuntimes } from './missing-runtimes.ts';
 import { refuseReturned } from './majority-lost.ts';
 import { beginningSteps, continuingSteps } from './recovery-steps.ts';
 import { sayOvertaken } from './unfinished.ts';
@@ -36,7 +37,10 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
     outline: ({ store }, { clusterId, agreed }) => ({
       ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
       // Reading the disks takes long.
-      steps: [{ title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutKey }],
+      steps: [
+        { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutKey },
+        installMissingRuntimes(agreed?.survivors ?? []),
+      ],
     }),
     row: {
       step: 'Read the disks',
@@ -132,6 +136,14 @@ function whatIsNotAgreed(
       kind: 'stale',
       message: `The nodes that can be recovered are now ${listed(now.map(({ name }) => name))}, which differs from the preview. Nothing was changed.`,
       nextStep: 'Review the data loss report again.',
+      remedies: [{ kind: 'recoverCluster', cluster }],
+    });
+  const unread = facts.nodes.filter((node) => node.unread).map(({ host }) => host);
+  if (unread.length > 0)
+    return new FailureError({
+      kind: 'stale',
+      message: `The data on ${listed(unread)} could not be read, because there is no runtime. No data was changed.`,
+      nextStep: 'Run this again, which installs the runtime.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
   if (losesAll && !acceptLoss)

@@ -79,13 +79,16 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
   const choice = { without, seedSlot: parts.seeds.of(cluster)?.slot ?? 0 };
   const present = await withMemory(parts, { cluster, running, disks: own, choice });
   const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
-  const hasData = !isOvertaken && (present.plan.upTo > 0 || generationOf(cluster) === 1);
+  const hasData =
+    !isOvertaken &&
+    (present.plan.upTo > 0 || generationOf(cluster) === 1 || unreadOfPresent({ cluster, nodes }).length > 0);
   if (!hasData) {
     const again = await search(({ nodeId }) => answered.has(nodeId), true);
     nodes = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
   }
   const ids = [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
-  const isBehind = ids.some((id) => supersedes(id, generationIdOf(cluster)));
+  const unreadIds = nodes.flatMap(({ unread }) => unread?.generationId ?? []);
+  const isBehind = [...ids, ...unreadIds].some((id) => supersedes(id, generationIdOf(cluster)));
   const found = { cluster, nodes, status, isBehind, generation: generationOf(cluster), ...present };
   const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
   for (const id of hasData ? [] : others.toSorted((a, b) => (supersedes(a, b) ? -1 : 1))) {
@@ -94,6 +97,11 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
     if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
   }
   return found;
+}
+
+/** The nodes whose data is of the present generation according to its superblock, and was not read yet. */
+export function unreadOfPresent({ cluster, nodes }: Pick<Remains, 'cluster' | 'nodes'>): FoundNode[] {
+  return nodes.filter(({ unread }) => unread?.generationId === generationIdOf(cluster));
 }
 
 /** When another console began a generation for which it has fenced these disks. null: none is known to have. */

@@ -13,7 +13,7 @@ import { settingLosses } from '../install/cluster/new-settings.ts';
 import { differ, sayUnused } from '../install/plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { rivalSince } from './remains.ts';
+import { rivalSince, unreadOfPresent } from './remains.ts';
 import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
 
 export interface Verdict {
@@ -43,11 +43,13 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
     return { continues, nodes: shown, refusals: [...behind, ...ofOrder], warnings, losesAll: false };
   }
   const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
+  const hasNothing = (plan.upTo === 0 || hasOnlyItsSeed(facts)) && unreadOfPresent(facts).length === 0;
   const losesAll = facts.isOvertaken
     ? unreadMembers(facts).length > 0
-    : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts) || rivalSince(facts) !== null;
+    : generation < generationOf(cluster) || hasNothing || rivalSince(facts) !== null;
   const warnings = [
     ...restoreWarnings(facts),
+    ...reinstalledWarnings(facts),
     ...lossWarnings(facts, losesAll),
     ...formerWarnings(facts, nodes),
     ...otherWarnings(facts, survivors),
@@ -81,14 +83,14 @@ function mayGoOn(node: FoundNode, { nodes, without }: RecoveryFacts): boolean {
 }
 
 function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
-  const { member, host, trouble, disks } = node;
-  const disk = trouble?.kind ?? (disks.length === 0 ? 'empty' : 'read');
+  const { member, host, trouble, disks, unread } = node;
+  const disk = trouble?.kind ?? (unread ? 'unreadable' : disks.length === 0 ? 'empty' : 'read');
   // A node and the one that was to replace it on its host cannot both run.
   const survives = facts.nodes.find((one) => sharesPort(one.member, member) && mayGoOn(one, facts)) === node;
   return { nodeId: member.nodeId, name: member.name, host, disk, found: sayFound(node, facts), survives };
 }
 
-function sayFound({ member, trouble, disks, isWritable }: FoundNode, { cluster, plan }: RecoveryFacts): string {
+function sayFound({ member, trouble, disks, isWritable, unread }: FoundNode, { cluster, plan }: RecoveryFacts): string {
   if (trouble !== null)
     return trouble.kind === 'away' ? 'its host does not respond' : `cannot be read: ${trouble.text}`;
   const held = disks.map(({ survey: { generationId, chosenUpTo, accepted, troubles } }) => {
@@ -104,7 +106,15 @@ function sayFound({ member, trouble, disks, isWritable }: FoundNode, { cluster, 
     ...(isWritable ? [] : ['its disk is read-only']),
     ...(member.moving ? ['its data is only partly moved'] : []),
   ];
-  return [...(held.length === 0 ? ['no data'] : held), ...unfit].join('; ');
+  return [...(held.length === 0 ? [unread ? sayUnread(unread.generationId) : 'no data'] : held), ...unfit].join('; ');
+}
+
+function sayUnread(generationId: string | null): string {
+  const what =
+    generationId === null
+      ? 'data without a superblock'
+      : `its data of generation ${parseGenerationId(generationId).number}`;
+  return `has ${what}; not read yet, because its host has no runtime`;
 }
 
 function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
@@ -141,11 +151,13 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   const why = nodes.map(
     (node) => `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : sayFound(node, facts)}`,
   );
+  const way = nodes.some(({ trouble }) => trouble?.kind === 'unreadable')
+    ? 'Make the data readable, then run this again. If it is lost,'
+    : 'Bring back a host with a writable disk, or';
   return [
-    advice(
-      `No node of ${name} can be recovered (${why.join('; ')}). Bring back a host with a writable disk, or restore a backup as a new cluster.`,
-      { kind: 'restoreBackup' },
-    ),
+    advice(`No node of ${name} can be recovered (${why.join('; ')}). ${way} restore a backup as a new cluster.`, {
+      kind: 'restoreBackup',
+    }),
   ];
 }
 
@@ -188,6 +200,16 @@ function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
   return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
 }
 
+/** An apply keeps the members, the revision and the leases, so it is the better way if it can bring a quorum back. */
+function reinstalledWarnings(facts: RecoveryFacts): Advice[] {
+  const { cluster, nodes, status } = facts;
+  const unread = unreadOfPresent(facts);
+  const withData = nodes.filter((node) => !node.member.isLeaving && (unread.includes(node) || node.disks.length > 0));
+  if (unread.length === 0 || withData.length < status.quorumSize || nodes.some(({ isEmptied }) => isEmptied)) return [];
+  const text = `A quorum of the nodes still has its data, so a recovery may not be needed. Apply the plan first, which reinstalls ${listed(unread.map(({ member }) => member.name))} with that data.`;
+  return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
+}
+
 function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   const { cluster, generation, plan, nodes, status } = facts;
   const { name } = cluster;
@@ -198,7 +220,11 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   else if (rivalSince(facts) !== null) {
     const text = `Another console has started to recover or restore ${name}, and these disks have only the earlier data. All writes since then would be lost. If the host of one of its nodes can be reached, adopt ${name} from that host instead.`;
     warnings.push(advice(text, { kind: 'adoptCluster' }));
-  } else if (losesAll) {
+  } else if (losesAll && nodes.some((node) => node.unread))
+    warnings.push(
+      `No data of the current generation was found. The data that was not read yet may be all that is left of ${name}.`,
+    );
+  else if (losesAll) {
     const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
     const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
     const text = `Nothing is left of the current data, so ${name} would start ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, adopt it from those hosts instead.`;

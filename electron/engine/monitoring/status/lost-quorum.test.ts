@@ -62,9 +62,9 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
 });
 
 it.for<[string, Change[], string[], number]>([
-  ['node-3 is not found on its host', [{}, {}, unheard], ['replaceNode'], 1],
-  ['node-2 and node-3 are not found', [alone, unheard, unheard], ['recoverCluster'], 2],
-  ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['recoverCluster'], 3],
+  ['node-3 is not found on its host', [{}, {}, unheard], ['applyPlan', 'replaceNode'], 1],
+  ['node-2 and node-3 are not found', [alone, unheard, unheard], ['applyPlan', 'recoverCluster'], 2],
+  ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['applyPlan', 'recoverCluster'], 3],
   ['recover the cluster', [alone, refusing, refusing], ['showLog', 'recoverCluster'], 2],
   ['replace the node', [alone, stopped, refusing], ['startNode', 'showLog', 'replaceNode'], 1],
 ])('offers a way on for nodes without their data: %s', ([said, changes, ways, lacking]) => {

@@ -63,10 +63,12 @@ const recover = ({ cluster, node }: Refusing) =>
 
 export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus): Advice {
   const names = namesOf(status, member);
-  const mount = `If a disk on ${names.host} is not mounted, mount it.`;
+  const { cluster } = names;
+  const kept = `If a disk on ${names.host} is not mounted, mount it. If the host was reinstalled and its data was kept, apply the plan.`;
+  const apply: Remedy = { kind: 'applyPlan', cluster };
   return hasLostMajority(status)
-    ? advice(`${mount} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster: names.cluster })
-    : advice(`${mount} Otherwise replace ${names.node}.`, replace(names));
+    ? advice(`${kept} Otherwise recover the cluster.`, apply, { kind: 'recoverCluster', cluster })
+    : advice(`${kept} Otherwise replace ${names.node}.`, apply, replace(names));
 }
 
 function afterViolation(names: Refusing, status: ClusterStatus): Advice {

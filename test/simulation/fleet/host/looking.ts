@@ -5,6 +5,8 @@ import {
   nodeLayout,
   SYSTEM_USER,
 } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
+import { type DataOwner, ownerIn } from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
 import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
 import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
@@ -42,6 +44,13 @@ function entryOf(files: HostFiles, path: string): ObservedEntry | undefined {
   return { type, mode, owner, group, bytes, changedAtUnixSeconds: Math.floor(changedAtUnixMs / 1000) };
 }
 
+/** A simulated superblock is plain JSON. */
+export function dataOwnerIn(files: HostFiles, dataDir: string): DataOwner | null {
+  const parts = files.list(dataDir).flatMap((name) => (name.endsWith('.part') ? `${dataDir}/${name}` : []));
+  const paths = [dataDir, ...parts].flatMap((folder) => [`${folder}/superblock`, `${folder}/${FORMER_SUPERBLOCK}`]);
+  return ownerIn(paths.map((path) => files.text(path)).find((text) => text !== undefined));
+}
+
 export const observe = exclusive(observeHost, ({ host, files }, request) => {
   const { place, nodeId, resources, dataDir, disks = {} } = request;
   const pathsOf = (holds: (one: Resource) => boolean) =>
@@ -67,6 +76,7 @@ export const observe = exclusive(observeHost, ({ host, files }, request) => {
       contents: mapOf(texts, (path) => files.text(path)),
       links: mapOf([...own, ...ofKind('link')], (path) => targetOf(files, path)),
       filled: new Set(files.list(dataDir).length > 0 ? [dataDir] : []),
+      dataOwner: isRemoval ? null : dataOwnerIn(files, dataDir),
       users: new Map(comment === undefined ? [] : [[SYSTEM_USER, { comment, shell: '/usr/sbin/nologin' }]]),
       groupMembers: comment === undefined ? [] : [SYSTEM_USER],
       services: servicesOf(host, request, isRemoval),

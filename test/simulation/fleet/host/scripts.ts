@@ -60,7 +60,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   configuredDataDir: simulated(configuredDataDir, ({ files }, config) => moving.configuredIn(files, config)),
   checkRoom: moving.room,
   moveFolder: moving.move,
-  listDataFolders: simulated(listDataFolders, ({ files }, { dataDir, generation, withSetAside }) => {
+  listDataFolders: simulated(listDataFolders, ({ files }, { place, dataDir, generation, withSetAside }) => {
     const all = files.list(dataDir).flatMap((name) => (name.startsWith(SET_ASIDE_PREFIX) ? `${dataDir}/${name}` : []));
     const own = all.filter((folder) => `${folder}.`.startsWith(`${setAsideIn(dataDir, generation)}.`));
     const paths = [dataDir, `${dataDir}.moved`, ...(withSetAside ? all : own)].filter((folder) =>
@@ -69,6 +69,8 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
     return {
       paths,
       isWritable: true,
+      closed: undefined,
+      withoutRuntime: hasRuntime(files, place) ? null : { owner: looking.dataOwnerIn(files, dataDir) },
       supersededBy: [dataDir, ...own]
         .map((folder) => textAt(files, `${folder}/${SUPERSEDED_FILE}`)?.trim())
         .find(Boolean),
@@ -131,11 +133,13 @@ function printFile({ files, print }: ScriptRun, path: string): void {
   print(content);
 }
 
+function hasRuntime(files: HostFiles, place: SalvageInput['place']): boolean {
+  return files.list(`${place.roots[0]}/runtime`).some((version) => files.exists(place.runtime(version)));
+}
+
 /** Runs a program that the console has sent. What it throws is its last words. */
 function withRuntime<T>(files: HostFiles, { place }: SalvageInput, program: () => T): T {
-  const runtimes = `${place.roots[0]}/runtime`;
-  if (!files.list(runtimes).some((version) => files.exists(place.runtime(version))))
-    throw new ScriptExit(1, `the Node runtime is missing in ${runtimes}`);
+  if (!hasRuntime(files, place)) throw new ScriptExit(1, `the Node runtime is missing in ${place.roots[0]}/runtime`);
   try {
     return program();
   } catch (error) {

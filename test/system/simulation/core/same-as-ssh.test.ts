@@ -244,8 +244,8 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
         [`${setAsideIn(dataDir, 1)}.part/log/1`]: 'half',
         [`${setAsideIn(dataDir, 12)}/log/1`]: 'other',
       });
-      await run(listDataFolders, { dataDir, generation: 2, withSetAside: true });
-      expect(await run(listDataFolders, { dataDir, generation: 1, withSetAside: false })).toMatchObject({
+      await run(listDataFolders, { place, dataDir, generation: 2, withSetAside: true });
+      expect(await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false })).toMatchObject({
         paths: [dataDir, setAsideIn(dataDir, 1), `${setAsideIn(dataDir, 1)}.part`],
         supersededBy: generationId,
       });
@@ -296,7 +296,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       expect(await copy(false)).toEqual(failed(LOCK_LOST));
       await take();
       await copy(false);
-      await run(listDataFolders, { dataDir, generation: 1, withSetAside: false });
+      await run(listDataFolders, { place, dataDir, generation: 1, withSetAside: false });
       expect(await run(checkRoom, folders)).toEqual(failed(THERE_IS_SOMETHING));
       await run(moveFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
       await run(removeEmptyFolders, [`${home}/disk`, dataDir]);

@@ -39,6 +39,9 @@ export function memberOn({ desired: { member, host } }: HostApply) {
   return { ...member, host: host.name };
 }
 
-function membersIn({ hosts, away }: Rollout) {
-  return [...hosts.map((one) => ({ ...memberOn(one), holds: one.looked.holds })), ...away.map(memberOn)];
+export function membersIn({ hosts, away }: Rollout) {
+  return [
+    ...hosts.map((one) => ({ ...memberOn(one), holds: one.looked.holds })),
+    ...away.map((one) => ({ ...memberOn(one), holds: undefined })),
+  ];
 }

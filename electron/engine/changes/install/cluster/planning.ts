@@ -31,7 +31,7 @@ import { sha256 } from '../host/look.ts';
 import { plannedHost } from '../host/planned-host.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
-import { emptiedRefusal } from '../plan/emptied-hosts.ts';
+import { emptiedRefusal, sayReinstalled } from '../plan/emptied-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
 import { objectionsTo } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
@@ -309,6 +309,7 @@ async function planOnHosts(
     warnings: [
       ...judged.warnings,
       ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => saySettingsConflict(cluster) ?? []),
+      ...sayReinstalled(seen),
       ...doubts.map(textOf),
       ...later.map((why) => `Deferred to a later apply: ${textOf(why)}`),
     ],

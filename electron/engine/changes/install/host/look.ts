@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import {
+  birthOf,
   type HostPlace,
   hostPlace,
   KNOWN_DISKS_FILE,
@@ -12,7 +13,13 @@ import {
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';
-import { dataFoldersOf, loggedOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import {
+  dataFoldersOf,
+  generationOf,
+  loggedOf,
+  type StoredCluster,
+  type StoredMember,
+} from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
@@ -103,6 +110,7 @@ export async function lookAtHost(
     holds: {
       config: observed.contents.has(place.node(at.nodeId).config),
       data: observed.filled.has(seen.dataDir),
+      generationId: observed.dataOwner?.clusterId,
       seed: resources.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
       met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
     },
@@ -148,9 +156,14 @@ export async function planAgain(parts: ClusterContext, desired: DesiredHost, loo
 
 /** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
 function desiredGiven(store: FleetStore, input: DesiredInput, observed: ObservedHost): Resource[] {
-  const config = observed.contents.get(input.place.node(input.member.nodeId).config);
+  const node = input.place.node(input.member.nodeId);
+  const config = observed.contents.get(node.config);
+  const hasRun = observed.filled.size > 0 || observed.entries.has(birthOf(node, generationOf(input.cluster)));
   const nodeIds = store.listMembers(input.cluster.clusterId).map(({ nodeId }) => nodeId);
-  return desiredOfHost({ ...input, onHost: config === undefined ? undefined : { config, nodeIds } });
+  return desiredOfHost({
+    ...input,
+    ...(config === undefined ? { isReinstalled: hasRun } : { onHost: { config, nodeIds } }),
+  });
 }
 
 function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredFacts) {

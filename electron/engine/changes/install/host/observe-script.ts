@@ -14,6 +14,7 @@ import { type BadName, parseBadNames, peerNamesLines } from '../../../hosts/regi
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { DIGEST_OF_FUNCTION, IDENTITY_FORMAT } from '../../../hosts/ssh/upload.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
+import { superblockLines } from '../plan/data-owner.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import { type Resource, unitsOf } from '../plan/resources.ts';
@@ -132,6 +133,7 @@ done
 ${withThose(files, `sha256sum -- "$@" | sed 's/^\\(.\\{64\\}\\)  \\(.*\\)/d\t\\2\t\\1/'`)}
 for file in ${texts.map(shellQuote).join(' ')} ${shellQuote(place.nodesDir)}/*/launch.json ${shellQuote(`${configDir}/config.json`)}; do text "$file"; done
 ${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${KNOWN_DISKS_FILE}`)} 2>/dev/null`}
+${isRemoval ? '' : `data=${shellQuote(dataDir)}\n${superblockLines}`}
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}

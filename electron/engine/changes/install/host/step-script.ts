@@ -176,7 +176,8 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
     case 'folder': {
       // The operator may have given a chosen data folder, the parent of "synod", to the node's user too.
       const isExposed = at.place === 'system' && (isNodeFolder(resource.path) || resource.path.endsWith('/synod'));
-      return `folder ${words(resource.path, ...accessWords(resource.access), isExposed ? 'make_folder' : 'plain_folder')}`;
+      const make = `folder ${words(resource.path, ...accessWords(resource.access), isExposed ? 'make_folder' : 'plain_folder')}`;
+      return resource.withFiles ? `${make}\nhand_over_files ${words(resource.path)}` : make;
     }
     case 'file': {
       const content = Buffer.from(resource.content ?? '', 'utf8').toString('base64');

@@ -43,6 +43,8 @@ export interface DesiredInput {
   readonly moved: readonly MemberAddress[];
   /** The configuration file that the host has, and the cluster's present members. Missing: there is no file. */
   readonly onHost?: { readonly config: string; readonly nodeIds: readonly string[] } | undefined;
+  /** The node has run on this host, which has lost its configuration since. */
+  readonly isReinstalled?: boolean;
   /** The chosen data folder. null: the place's default. */
   readonly dataFolder: string | null;
   /** For the home place: the login's systemd starts the node with the host. */
@@ -86,7 +88,7 @@ function homeResources(input: DesiredInput): Resource[] {
   const launch = { runtime: place.runtime(cluster.runtimeVersion), release: place.release(cluster.releaseVersion) };
   const configuration = (path: string, access: Access): Resource => folder('Configuration', path, access);
   return [
-    ...programs(input, login),
+    ...programs(input),
     folder('Certificates', place.nodesDir, login(0o700)),
     folder('Certificates', node.configDir, login(0o700)),
     ...certificateResources(input),
@@ -110,14 +112,14 @@ function systemResources(input: DesiredInput): Resource[] {
   const [, etc = '', state = ''] = place.roots;
   return [
     { phase: 'System user', kind: 'user', name: SYSTEM_USER, home: state },
-    ...programs(input, root),
+    ...programs(input),
     folder('Certificates', etc, root(0o755)),
     folder('Certificates', place.nodesDir, root(0o755)),
     folder('Certificates', node.configDir, shared(0o750)),
     ...certificateResources(input),
     ...dutiesResources(input),
     folder('Configuration', state, root(0o755)),
-    folder('Configuration', node.stateDir, own(0o700)),
+    nodeFolder(input, node.stateDir, own(0o700)),
     ...dataFolders(input, own),
     ...seed(input, own(0o600)),
     ...setAside(input),
@@ -166,7 +168,8 @@ function unit(input: DesiredInput, access: Access): Resource[] {
 }
 
 /** The two large files, each in the folder of its version. */
-function programs({ place, cluster, shipped }: DesiredInput, access: (mode: number) => Access): Resource[] {
+export function programs({ place, cluster, shipped }: Pick<DesiredInput, 'place' | 'cluster' | 'shipped'>): Resource[] {
+  const access = place.name === 'home' ? login : root;
   const [top = ''] = place.roots;
   const mode = place.name === 'home' ? 0o700 : 0o755;
   const one = (phase: Phase, source: 'runtime' | 'release', path: string, fileMode: number): Resource[] => [
@@ -242,9 +245,15 @@ function dataFolders(input: DesiredInput, access: (mode: number) => Access): Res
   const shell = place.name === 'home' ? login(0o700) : root(0o755);
   return [
     folder('Configuration', parentOf(parentOf(dataDir)), shell),
-    folder('Configuration', parentOf(dataDir), access(0o700)),
+    nodeFolder(input, parentOf(dataDir), access(0o700)),
     folder('Configuration', dataDir, access(0o700)),
   ];
+}
+
+/** Only root can take files over, and it does so only before it writes the configuration, which the node cannot delete. */
+function nodeFolder({ place, isReinstalled }: DesiredInput, path: string, access: Access): Resource {
+  const withFiles = isReinstalled === true && place.name === 'system';
+  return { phase: 'Configuration', kind: 'folder', path, access, ...(withFiles && { withFiles }) };
 }
 
 function configTextOf(input: DesiredInput): string {

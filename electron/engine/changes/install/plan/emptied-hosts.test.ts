@@ -23,7 +23,10 @@ function ways(letters: string, more: Partial<Parameters<typeof emptiedRefusal>[0
             met: membersMetIn(letter === 'm' ? '{"disks":{"3":{}},"crc":1}' : undefined),
           },
   }));
-  const refusal = emptiedRefusal({ name: 'orders', lifecycle: 'provisioned', founders: [], ...more }, members);
+  const refusal = emptiedRefusal(
+    { clusterId: 'c-aaaaaaaa', name: 'orders', lifecycle: 'provisioned', founders: [], ...more },
+    members,
+  );
   return refusal && remediesOf([refusal]).remedies?.map(({ kind }) => kind);
 }
 

@@ -5,6 +5,7 @@
  */
 import * as z from 'zod';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isUnproven } from '../../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
@@ -14,6 +15,8 @@ import type { StoredCluster, StoredMember } from '../../../state/store/records.t
 export interface Holding {
   readonly config: boolean;
   readonly data: boolean;
+  /** The generation of that data. Missing: it names none. */
+  readonly generationId?: string | undefined;
   /** The snapshot that the present generation begins with. */
   readonly seed: boolean;
   /** Member slots of the peers that its node has met. */
@@ -37,7 +40,8 @@ interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'
   readonly holds?: Holding | undefined;
 }
 
-interface KnownCluster extends Pick<StoredCluster, 'name' | 'lifecycle' | 'wasProvisioned' | 'beginnings'> {
+interface KnownCluster
+  extends Pick<StoredCluster, 'clusterId' | 'generation' | 'name' | 'lifecycle' | 'wasProvisioned' | 'beginnings'> {
   readonly founders: readonly unknown[];
 }
 
@@ -48,7 +52,8 @@ export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, m
   // A creation starts no node before a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
   // A host that was empty before a restore has its fence as data. From an earlier release it has only the seed.
-  const isLeft = ({ config, data, seed }: Holding) => config || data || (seed && isUnproven(known));
+  const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: Holding) =>
+    config || (isUnproven(known) ? data || seed : data && generationId === generationIdOf(known));
   const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
   const founding = emptied.filter(({ joined }) => joined === null);
   // An unfinished creation or addition may not have reached a host yet.
@@ -63,13 +68,41 @@ export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember
   const hasMajority = isMajority(members.length - emptied.length, members.length);
   // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
   if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
-  return sayEmptied(known.name, emptied, hasMajority ? 'replace' : 'recover');
+  return sayEmptied(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
+}
+
+/** A replacement needs a quorum of installed nodes, and no apply installs the others before `lost` are replaced. */
+function canReplace(lost: readonly SeenMember[], members: readonly SeenMember[]): boolean {
+  const installed = members.filter((one) => !lost.includes(one) && one.holds?.config !== false);
+  return isMajority(installed.length, members.length);
+}
+
+/** For a plan that is not refused. */
+export function sayReinstalled(members: readonly SeenMember[]): string[] {
+  return members
+    .filter(({ holds }) => holds?.generationId !== undefined && !holds.config)
+    .map(
+      ({ name, host }) =>
+        `${host} has the data of ${name}, but not its configuration. The data is kept. Whether it is the latest copy is unknown until the apply has read it.`,
+    );
+}
+
+/** For nodes whose data is an older copy, or from another disk, according to the other nodes. */
+export function sayOutdated(cluster: string, outdated: readonly SeenMember[], members: readonly SeenMember[]): Advice {
+  const nodes = listed(outdated.map(({ name, host }) => `${name} on ${host}`));
+  const cause = `The data of ${nodes} is not the latest that the other nodes have seen there: it is an older copy, or from another disk. Such a node has forgotten its votes, and must not be started. If the latest data still exists, mount its disk.`;
+  return withWayOut(cause, cluster, canReplace(outdated, members) ? outdated : null);
 }
 
 export function sayEmptied(cluster: string, emptied: readonly SeenMember[], way: 'replace' | 'recover'): Advice {
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
-  const cause = `Nothing is left of ${nodes}. Reinstalling would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
-  if (way === 'recover') return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
-  const ways = emptied.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
+  const except = emptied.some(({ holds }) => holds?.generationId) ? ', except data of an earlier generation' : '';
+  const cause = `Nothing is left of ${nodes}${except}. Reinstalling would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
+  return withWayOut(cause, cluster, way === 'replace' ? emptied : null);
+}
+
+function withWayOut(cause: string, cluster: string, toReplace: readonly SeenMember[] | null): Advice {
+  if (toReplace === null) return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
+  const ways = toReplace.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
   return advice(`${cause} Otherwise replace each lost node.`, ...ways);
 }

@@ -93,11 +93,13 @@ function stepFor(
   }
 }
 
-function folderStep(resource: { path: string; access: Access }, seen: ObservedHost): Found | null {
+function folderStep(resource: Extract<Resource, { kind: 'folder' }>, seen: ObservedHost): Found | null {
   const entry = seen.entries.get(resource.path);
   const wanted = sayAccess(resource.access);
   if (!entry) return { change: 'create', diff: `+ ${wanted}`, why: 'it is missing' };
-  return accessStep(entry, resource.access, seen);
+  if (!resource.withFiles) return accessStep(entry, resource.access, seen);
+  const why = 'its files were kept from an earlier installation, where the user may have had another ID';
+  return { change: 'update', diff: `+ ${wanted}, and the same owner for its files`, why };
 }
 
 function accessStep(entry: ObservedEntry, access: Access, seen: ObservedHost): Found | null {

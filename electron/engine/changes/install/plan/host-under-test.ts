@@ -54,6 +54,7 @@ export class HostUnderTest implements ObservedHost {
   readonly contents = new Map<string, string>();
   readonly links = new Map<string, string>();
   readonly filled = new Set<string>();
+  dataOwner: ObservedHost['dataOwner'] = null;
   readonly users = new Map<string, { comment: string; shell: string }>();
   readonly groupMembers: string[] = [];
   readonly services = new Map<string, ObservedService>();
@@ -102,6 +103,7 @@ export class HostUnderTest implements ObservedHost {
         break;
       case 'setAside':
         this.filled.delete(resource.path);
+        this.dataOwner = null;
         break;
       case 'noService':
         this.services.delete(resource.nodeId);

@@ -4,6 +4,8 @@
  * may print text before.
  */
 import * as z from 'zod';
+import type { DataOwner } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
+import { parseDataOwner } from './data-owner.ts';
 
 export interface ObservedEntry {
   readonly type: 'folder' | 'file' | 'link' | 'other';
@@ -45,6 +47,8 @@ export interface ObservedHost {
   readonly links: ReadonlyMap<string, string>;
   /** Folders that are not empty, among those that were checked. */
   readonly filled: ReadonlySet<string>;
+  /** As the superblock in the data folder says. null: there is no intact one. */
+  readonly dataOwner: DataOwner | null;
   readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
   /** The users in the group of the system user. */
   readonly groupMembers: readonly string[];
@@ -71,6 +75,7 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
     contents: new Map([...byPath('c')].map(([path, text]) => [path, Buffer.from(text, 'base64').toString('utf8')])),
     links: byPath('l'),
     filled: new Set(of('n').map(([, path = '']) => path)),
+    dataOwner: parseDataOwner(stdout),
     users: new Map(of('u').map(([, name = '', comment = '', shell = '']) => [name, { comment, shell }])),
     groupMembers: [...new Set(of('g').map(([, name = '']) => name))],
     services: new Map(

@@ -2,13 +2,15 @@
  * Finds what prevents a plan on a host. Foreign files are never overwritten, removed, or followed as links. Messages
  * name them and say what to do.
  */
-import * as z from 'zod';
+import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   backupSenderOf,
   drivesTimerOf,
   type HostPlace,
   storageReaderOf,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { type DataOwner, ownerIn } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
+import { belongsTo } from './data-owner.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Resource } from './resources.ts';
 import { generationIn, setAsideTo } from './set-aside.ts';
@@ -39,7 +41,9 @@ export function obstacleIn(input: ObstacleInput): Obstacle | null {
   const strangers = [...strangersIn(input), ...misplaced(input)];
   if (strangers.length > 0)
     return foreign([...new Set(strangers)].slice(0, NAMED_AT_MOST).map((path) => shownPath(path, input.home)));
-  return dataObstacle(input) ?? laterGeneration(input) ?? unitObstacle(input) ?? userObstacle(input);
+  return (
+    ownerObstacle(input) ?? dataObstacle(input) ?? laterGeneration(input) ?? unitObstacle(input) ?? userObstacle(input)
+  );
 }
 
 /** Replaces the login's home folder by `~`. */
@@ -67,62 +71,91 @@ const wantedTypes: Partial<Record<Resource['kind'], string>> = {
 };
 
 /** Foreign files at paths that Synod uses or needs. */
-function misplaced({ place, desired, observed }: ObstacleInput): string[] {
+function misplaced({ desired, observed }: ObstacleInput): string[] {
   return desired.flatMap((resource) => {
     const wanted = wantedTypes[resource.kind];
     if (!('path' in resource) || wanted === undefined) return [];
     const entry = observed.entries.get(resource.path);
-    if (!entry) return [];
-    const isOurs = place.name === 'system' || entry.owner === observed.login;
-    return entry.type === wanted && isOurs ? [] : [resource.path];
+    return entry === undefined || entry.type === wanted ? [] : [resource.path];
   });
 }
 
-const configIdentitySchema = z.object({ clusterId: z.string(), nodeId: z.string() });
-
+/** The configuration says whose data it is. Without one, as on a host that was reinstalled, the data itself does. */
 function dataObstacle(input: ObstacleInput): Obstacle | null {
-  const { place, clusterId, nodeId, observed, dataDir } = input;
+  const { place, clusterId, nodeId, observed, dataDir, desired } = input;
   const { config, configDir } = place.node(nodeId);
   const text = observed.contents.get(config);
-  const isRemoval = input.desired.some((one) => one.kind === 'noTree');
-  const found = text === undefined ? null : identityIn(text);
-  const isOther = found !== null && (found.clusterId !== clusterId || found.nodeId !== nodeId);
-  const isSetAside = input.desired.some((one) => one.kind === 'setAside' && setAsideTo(one, observed) !== null);
+  const configured = ownerIn(text);
+  const owner = configured ?? observed.dataOwner;
+  if (owner !== null)
+    return belongsTo(owner, input)
+      ? null
+      : othersData(shownPath(configured ? configDir : dataDir, input.home), owner, input);
   // A damaged node can be removed, or begin a new generation, but not be started.
-  const isUnclear =
-    !isRemoval &&
-    !isSetAside &&
-    ((text !== undefined && found === null) || (text === undefined && observed.filled.has(dataDir)));
-  if (!isOther && !isUnclear) return null;
-  const where = shownPath(text === undefined ? dataDir : configDir, input.home);
-  const owner = found === null ? 'an unknown cluster' : `the cluster ${found.clusterId}`;
+  const isRemoval = desired.some((one) => one.kind === 'noTree');
+  const isSetAside = desired.some((one) => one.kind === 'setAside' && setAsideTo(one, observed) !== null);
+  if (isRemoval || isSetAside || (text === undefined && !observed.filled.has(dataDir))) return null;
   return {
     kind: 'foreignData',
-    message: `${where} holds data of ${owner}, not of ${clusterId}.`,
-    nextStep: `Check the contents of ${where}. Move them away if they are not needed there, then run this again.`,
+    message: `${shownPath(dataDir, input.home)} cannot be identified as data of ${clusterId}: it has no intact superblock, and the node has no valid configuration.`,
+    nextStep:
+      'Check that the right disk is mounted. If it is, replace the node. Without a quorum, recover the cluster, which reads what is left of the log.',
+  };
+}
+
+function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: ObstacleInput): Obstacle {
+  const cluster = parseGenerationId(owner.clusterId).clusterId;
+  const whose =
+    cluster === clusterId
+      ? `the node ${owner.nodeId}, not of ${nodeId}`
+      : `the cluster ${cluster}, not of ${clusterId}`;
+  return {
+    kind: 'foreignData',
+    message: `${where} holds data of ${whose}.`,
+    nextStep: `Check that the right disk is mounted, then run this again. If the data of ${nodeId} is lost, replace the node with one in another data directory, or recover the cluster if it has no quorum.`,
   };
 }
 
 /** Another console has restored or recovered the cluster, and could not record it. */
-function laterGeneration({ place, nodeId, desired, observed, home }: ObstacleInput): Obstacle | null {
+function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: ObstacleInput): Obstacle | null {
   const { config, configDir } = place.node(nodeId);
   const file = desired.find((one) => one.kind === 'file' && one.path === config);
   const wanted = file?.kind === 'file' ? generationIn(file.content ?? undefined) : null;
-  const found = generationIn(observed.contents.get(config));
+  const configured = generationIn(observed.contents.get(config));
+  const found = configured ?? (observed.dataOwner && parseGenerationId(observed.dataOwner.clusterId).number);
   if (wanted === null || found === null || found <= wanted) return null;
   return {
     kind: 'foreignData',
-    message: `${shownPath(configDir, home)} is in generation ${found} of the cluster, but this console knows only generation ${wanted}: another console has restored or recovered the cluster.`,
+    message: `${shownPath(configured === null ? dataDir : configDir, home)} is in generation ${found} of the cluster, but this console knows only generation ${wanted}: another console has restored or recovered the cluster.`,
     nextStep: 'Adopt the cluster from its hosts, then run this again.',
   };
 }
 
-function identityIn(text: string): z.infer<typeof configIdentitySchema> | null {
-  try {
-    return configIdentitySchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+/** An account that is created again may get another user ID. Only root can give it the files of the earlier account. */
+function ownerObstacle({ place, desired, observed }: ObstacleInput): Obstacle | null {
+  if (place.name === 'system') return null;
+  const { entries, login } = observed;
+  const others = desired.flatMap((resource) => {
+    const isUsed = 'path' in resource && wantedTypes[resource.kind] !== undefined;
+    return isUsed && (entries.get(resource.path)?.owner ?? login) !== login ? resource.path : [];
+  });
+  const topmost = [...new Set(others)].filter((path) => !others.some((other) => path.startsWith(`${other}/`)));
+  if (topmost.length === 0) return null;
+  return {
+    kind: 'foreignFiles',
+    message: `The SSH user ${login} does not own ${topmost.join(', ')}.`,
+    nextStep: `${sayGiveBack(login, topmost)} Then run this again. Two SSH users cannot share a data directory.`,
+  };
+}
+
+export function sayGiveBack(login: string, paths: readonly string[]): string {
+  const command = ['chown -R', ...[`${login}:`, ...paths].map(asWord)].join(' ');
+  return `If the account was created again or replaced, as after a reinstallation, run \`${command}\` as root on the host.`;
+}
+
+/** For a command in a message. */
+export function asWord(text: string): string {
+  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacle | null {

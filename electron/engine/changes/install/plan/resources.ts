@@ -83,7 +83,8 @@ export type Resource =
 
 type Other =
   | { readonly kind: 'user'; readonly name: string; readonly home: string }
-  | { readonly kind: 'folder'; readonly path: string; readonly access: Access }
+  /** `withFiles`: the files in it go to its owner too. */
+  | { readonly kind: 'folder'; readonly path: string; readonly access: Access; readonly withFiles?: boolean }
   | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
   | { readonly kind: 'timer'; readonly name: string }

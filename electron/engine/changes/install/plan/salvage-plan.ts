@@ -159,7 +159,7 @@ function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean
 }
 
 /** A disk that was set up again, or reset to an older copy, looks whole. Only its peers know that it had more. */
-function hasForgotten({ memberSlot, survey: { mark } }: SalvagedDisk, disks: readonly SalvagedDisk[]): boolean {
+export function hasForgotten({ memberSlot, survey: { mark } }: SalvagedDisk, disks: readonly SalvagedDisk[]): boolean {
   if (mark === undefined) return false;
   return disks
     .flatMap(({ survey }) => survey.peerMarks?.[memberSlot] ?? [])

@@ -1,8 +1,9 @@
 /**
  * Decides whether a node's data folder still holds an earlier generation, which is then set aside. The notes of birth
- * tell: a node writes one for each generation in which it has run.
+ * tell: a node writes one for each generation in which it has run. A reinstalled host has only the superblock.
  */
 import * as z from 'zod';
+import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { birthOf, setAsideIn } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { SetAsideResource } from './resources.ts';
@@ -13,8 +14,10 @@ const configuredSchema = z.object({ generation: z.object({ number: z.number() })
 export function setAsideTo({ path, node, generation }: SetAsideResource, seen: ObservedHost): string | null {
   const hasRunIn = (one: number) => seen.entries.has(birthOf(node, one));
   const config = seen.contents.get(node.config);
-  if (hasRunIn(generation) || generationIn(config) === generation) return null;
+  const named = seen.dataOwner && parseGenerationId(seen.dataOwner.clusterId).number;
+  if (hasRunIn(generation) || (generationIn(config) ?? named) === generation) return null;
   if (config === undefined && !seen.filled.has(path)) return null;
+  if (named !== null && named < generation) return setAsideIn(path, named);
   let held = generation - 1;
   while (held > 1 && !hasRunIn(held)) held--;
   return setAsideIn(path, held);

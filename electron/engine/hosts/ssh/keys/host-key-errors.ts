@@ -33,5 +33,6 @@ export function hostKeyError(about: { host: string; offered: OfferedHostKey; jud
     kind: 'hostKeyChanged',
     problem: `its host key has changed: it presents ${shown}, but ${where} has ${known}`,
     nextStep: `This may be a man-in-the-middle attack. If the host was reinstalled, remove its old key (${remove}) and trust the new one.`,
+    remedies: [{ kind: 'readRunbook', runbook: 'host-reinstalled' }],
   });
 }

@@ -117,7 +117,7 @@ describe('what is unfinished', () => {
     expect((await ann.calls.audit.list({ limit: 1 }))[0]?.result).toBe('unknown');
     stage.empty(3);
     await ann.reopen();
-    await ann.view(({ change, quorum }) => change?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.view(({ change, quorum }) => change?.remedies?.[1]?.kind === 'replaceNode' && quorum.working === 2);
     await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
     await ann.done(ann.apply());
     await ann.whole();
@@ -137,7 +137,7 @@ describe('what is unfinished', () => {
     stage.empty(3);
     await ann.killedAt('Begin the generation', ann.restore({ kind: 'backup', path }));
     await ann.done(ann.abandon());
-    await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[1]?.kind === 'replaceNode' && quorum.working === 2);
     await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
     await ann.whole();
   });

@@ -1,0 +1,55 @@
+/**
+ * Keeps an apply from installing a node around an older copy of its data. Running peers refuse such a node. But two
+ * copies of the same age would accept each other, and could form a quorum without the node that knows better.
+ */
+import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { objections } from '../../state/failures/pure/advice.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { membersIn } from '../install/cluster/emptied.ts';
+import type { Rollout, RolloutStep } from '../install/cluster/rollout.ts';
+import type { HostApply } from '../install/host/host-apply.ts';
+import { sayOutdated } from '../install/plan/emptied-hosts.ts';
+import { hasForgotten } from '../install/plan/salvage-plan.ts';
+import { refusedBy } from '../runner/admission.ts';
+import { installRuntime } from './install-runtime.ts';
+import { reachNode, surveyFolder } from './read-folder.ts';
+import type { Disk } from './salvage.ts';
+
+export const refuseOlderCopies: RolloutStep = {
+  title: 'Compare the data on reinstalled hosts with what the other nodes know of it',
+  risk: 'changesHost',
+  applies: (rollout) => withData(rollout).some(isReinstalled),
+  async run(rollout) {
+    const hosts = withData(rollout);
+    const disks: Disk[] = [];
+    await allHosts(hosts, async (one) => {
+      if (isReinstalled(one)) await installRuntime(rollout, one.desired.member);
+      // An installed node that cannot be read must not prevent the repair of another.
+      const disk = await readDisk(rollout, one).catch((error: unknown) => {
+        if (isReinstalled(one) || rollout.run.signal.aborted) throw error;
+      });
+      if (disk) disks.push(disk);
+    });
+    const forgetful = new Set(disks.flatMap((disk) => (hasForgotten(disk, disks) ? disk.memberSlot : [])));
+    const members = membersIn(rollout);
+    const outdated = members.filter(({ memberSlot, holds }) => !holds?.config && forgetful.has(memberSlot));
+    if (outdated.length === 0) return;
+    const { failure } = refusedBy(objections([sayOutdated(rollout.cluster.name, outdated, members)], []));
+    throw new FailureError({ ...failure, nextStep: 'No node was installed, and no data was changed.' });
+  },
+};
+
+function withData({ hosts, cluster }: Rollout): HostApply[] {
+  return hosts.filter(({ looked }) => looked.holds.generationId === generationIdOf(cluster));
+}
+
+function isReinstalled({ looked }: HostApply): boolean {
+  return !looked.holds.config;
+}
+
+async function readDisk({ parts, run: { signal }, log }: Rollout, { desired }: HostApply): Promise<Disk> {
+  const on = await reachNode(parts, desired, signal);
+  const source = { on, path: on.dataDir };
+  return { memberSlot: desired.member.memberSlot, source, survey: await surveyFolder(parts, source, { signal, log }) };
+}
