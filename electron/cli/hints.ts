@@ -156,6 +156,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   removeHost: ({ host }) => ['To remove the host', ['host', 'remove', host]],
   forgetHost: ({ host }) => ['If the host is permanently lost', ['host', 'remove', host, '--gone']],
   changeKeyFile: ({ host }) => ['To use another key file', ['host', 'change', host, '--key', 'FILE']],
+  changeUser: ({ host }) => ['If the account was renamed', ['host', 'change', host, '--user', 'USER']],
   useOpenSsh: ({ host }) => ["To use the system's ssh", ['host', 'way', host, '--transport', 'openssh']],
   trustHostKey: () => ['To trust the key', { '--fingerprint': 'FINGERPRINT' }],
   removeLab: () => ['To remove the lab', ['lab', 'down']],

@@ -69,6 +69,7 @@ export const remedySchema = z.object({
     'removeHost',
     'forgetHost',
     'changeKeyFile',
+    'changeUser',
     'useOpenSsh',
     'trustHostKey',
     'removeLab',

@@ -238,6 +238,7 @@ export async function addAndTrust(client: EngineClient, addition: Addition): Pro
 /** The options of `host add` that do the same as a remedy for a host of the fleet. */
 const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OtherOptions]>> = {
   changeKeyFile: ['To use another key file', { '--key': 'FILE' }],
+  changeUser: ['To log in as another user', { '--user': 'USER' }],
   useOpenSsh: ["To use the system's ssh", { '--transport': 'openssh' }],
 };
 

@@ -4,6 +4,7 @@ import { nodeIdOf, observedExample } from '../../monitoring/status/observed-exam
 import { FailureError } from '../../state/failures/failure.ts';
 import { type StoredHost, storedClusterSchema, storedHostSchema } from '../../state/store/records.ts';
 import { behindOf, type CarriedCluster, type HostChangeFacts, judgeHostChange } from './host-change-plan.ts';
+import type { OtherHome } from './other-home.ts';
 
 const login = { name: 'db1', address: '192.0.2.1', port: 22, user: 'ops', auth: { kind: 'agent' } };
 const host = { ...login, hostId: 'h-00000001', origin: 'operator', addedAtUnixMs: 0, facts: null, place: null };
@@ -17,7 +18,7 @@ function carried(voters: number, changed: Partial<CarriedCluster> = {}): Carried
 
 function factsOf(cluster: CarriedCluster, changed: Partial<HostChangeFacts> = {}): HostChangeFacts {
   const wanted = { ...before, address: '192.0.2.9' };
-  const tried = { facts: { home: '/home/ops', privilege: 'none' }, unfit: [] } as const;
+  const tried = { facts: { privilege: 'none' }, unfit: [] } as const;
   return { before, wanted, moves: true, carried: [], clusters: [cluster], login: tried, others: [], ...changed };
 }
 
@@ -35,7 +36,14 @@ it.for([
 });
 
 const inSystem = carried(3, { cluster: { ...carried(3).cluster, place: 'system' } });
-const otherHome = { facts: { home: '/home/other', privilege: 'none' }, unfit: [] } as const;
+const withOtherHome = (found: Partial<OtherHome>) => {
+  const usual = { was: '/home/ops', is: '/home/other', hasNodes: false, isOldInUse: false, isReinstalled: false };
+  return factsOf(carried(3), {
+    moves: false,
+    login: { facts: { privilege: 'none' }, unfit: [], otherHome: { ...usual, ...found } },
+  });
+};
+const MOVE = 'mv -T /home/ops/.synod /home/other/.synod';
 
 it.for([
   ['a running operation', factsOf(carried(3, { conflicts: ['It runs.'] })), 'It runs.'],
@@ -43,10 +51,11 @@ it.for([
   ['an address that the CA may not sign for', factsOf(carried(3, { unsignable: ['Not that.'] })), 'Not that.'],
   [
     'an address that the nodes cannot use',
-    factsOf(carried(3), { login: { facts: { home: '/home/ops', privilege: 'none' }, unfit: ['Not there.'] } }),
+    factsOf(carried(3), { login: { facts: { privilege: 'none' }, unfit: ['Not there.'] } }),
     'Not there.',
   ],
-  ['a login with another home', factsOf(carried(3), { login: otherHome }), '/home/other'],
+  ['a copy of a home that is still in use', withOtherHome({ hasNodes: true, isOldInUse: true }), 'Log in as ops'],
+  ['another home without the nodes, once the old login has gone', withOtherHome({}), MOVE],
   ['a login without root, in the system place', factsOf(inSystem), 'cannot become root'],
 ] as const)('refuses %s', ([, facts, why]) => {
   expect(judgeHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
@@ -69,8 +78,16 @@ it('changes only the login without the key, and leaves the record', () => {
   expect(behindOf(facts, cluster)?.waits).toBe(true);
 });
 
+it('accepts another home that has the nodes, and any home on a reinstalled host', () => {
+  expect(judgeHostChange(withOtherHome({ hasNodes: true }))).toMatchObject({ refusals: [], warnings: [] });
+  expect(judgeHostChange(withOtherHome({ isReinstalled: true }))).toMatchObject({
+    refusals: [],
+    warnings: [expect.stringContaining(MOVE)],
+  });
+});
+
 it('accepts root with another home in the system place', () => {
-  const asRoot = { facts: { home: '/root', privilege: 'root' }, unfit: [] } as const;
+  const asRoot = { facts: { privilege: 'root' }, unfit: [] } as const;
   expect(judgeHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
 });
 

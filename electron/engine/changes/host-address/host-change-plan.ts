@@ -15,6 +15,7 @@ import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { consentOf, needsEveryVoter } from '../runner/consent.ts';
 import { type Move, titleOf } from './host-move.ts';
+import { homeRefusals, homeWarnings, type OtherHome } from './other-home.ts';
 
 /** A cluster that has a node on the host. */
 export interface CarriedCluster {
@@ -32,7 +33,12 @@ export interface CarriedCluster {
 
 /** `unfit`: why its nodes cannot use the wanted addresses. */
 export type TriedLogin =
-  | { readonly facts: Pick<GatheredFacts['facts'], 'home' | 'privilege'>; readonly unfit: readonly Advice[] }
+  | {
+      readonly facts: Pick<GatheredFacts['facts'], 'privilege'>;
+      readonly unfit: readonly Advice[];
+      /** Missing: the home folder is the same, or no node is installed in it. */
+      readonly otherHome?: OtherHome | undefined;
+    }
   | { readonly failure: Failure };
 
 export interface HostChangeFacts extends Move {
@@ -58,7 +64,15 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   const restarting = moves ? clusters : [];
   const stopping = restarting.filter(({ status }) => needsEveryVoter(status));
   const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
+  const otherHome = refusals.length === 0 && otherHomeIn(facts);
   const warnings = [
+    ...(otherHome
+      ? homeWarnings(
+          otherHome,
+          wanted,
+          clusters.map(({ cluster }) => cluster),
+        )
+      : []),
     ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
     ...clusters.flatMap((one) => behindOf(facts, one)?.why ?? []),
     ...restarting.flatMap(sayStopped),
@@ -80,6 +94,10 @@ export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview,
   };
 }
 
+export function otherHomeIn({ login }: Pick<HostChangeFacts, 'login'>): OtherHome | undefined {
+  return 'failure' in login ? undefined : login.otherHome;
+}
+
 export function refusalsOf(facts: HostChangeFacts): Advice[] {
   const { clusters, moves } = facts;
   return [
@@ -98,13 +116,9 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
     });
     return [joined([...named, why, ...(login.failure.kind === 'hostKeyUnknown' ? [trust] : [])])];
   }
-  const { home, privilege } = login.facts;
+  const { privilege } = login.facts;
   const places = new Set(clusters.map(({ cluster }) => cluster.place));
-  const refusals = [...login.unfit];
-  if (places.has('home') && before.facts !== null && home !== before.facts.home)
-    refusals.push(
-      `The nodes on ${before.name} are installed in ${before.facts.home}, but the home directory of ${wanted.user} is ${home}. Log in as ${before.user}, or as another user with the same home directory.`,
-    );
+  const refusals = [...login.unfit, ...(login.otherHome ? homeRefusals(login.otherHome, { before, wanted }) : [])];
   if (places.has('system') && privilege === 'none')
     refusals.push(
       `${wanted.user} cannot become root on ${before.name}, where nodes are installed in system directories.`,

@@ -32,11 +32,13 @@ import {
   type CarriedCluster,
   type HostChangeFacts,
   judgeHostChange,
+  otherHomeIn,
   refusalsOf,
   sayLogin,
   type TriedLogin,
 } from './host-change-plan.ts';
 import { linesOfMove, type Move, moveOf, portsInTheWay, titleOf } from './host-move.ts';
+import type { OtherHome } from './other-home.ts';
 
 export interface HostChangeParts extends ProvisioningParts {
   /** One at a time: a change of a host must see the operations that the previous one has started. */
@@ -68,11 +70,11 @@ interface Facts extends HostChangeFacts {
 interface FollowOrder extends Pick<ApplyOptions, 'says'> {
   readonly clusterId: string;
   readonly title: string;
-  /** Its node has other addresses now. */
+  /** Its node has other addresses or paths now. */
   readonly moves: boolean;
 }
 
-/** New addresses need an apply, which replaces certificates and tells all nodes. Otherwise only the record changes. */
+/** New addresses need an apply, which replaces certificates and tells all nodes. So does a new home folder. Otherwise only the record changes. */
 export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
   name: 'followHost',
   observe: (parts, { clusterId }) => observeStored(parts, clusterId),
@@ -239,10 +241,28 @@ async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promis
   try {
     const gathered = await parts.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
     const unfit = move.moves && move.clusters.length > 0 ? await unfitAddresses(parts, move, gathered) : [];
-    return { facts: gathered.facts, unfit };
+    return { facts: gathered.facts, unfit, otherHome: await otherHomeOf(parts, move, gathered) };
   } catch (error) {
     return { failure: failureOf(error) };
   }
+}
+
+async function otherHomeOf(
+  { hosts }: Reader,
+  { before, carried, clusters }: Placed,
+  { facts, homeNodeIds = [] }: GatheredFacts,
+): Promise<OtherHome | undefined> {
+  const isInHome = clusters.some(({ place }) => place === 'home');
+  if (!isInHome || before.facts === null || before.facts.home === facts.home) return undefined;
+  const old = await hosts.gather(before.hostId, undefined, { again: true }).catch(() => null);
+  return {
+    was: before.facts.home,
+    is: facts.home,
+    hasNodes: carried.every(({ nodeId }) => homeNodeIds.includes(nodeId)),
+    isOldInUse:
+      old !== null && old.facts.home !== facts.home && carried.some(({ nodeId }) => old.homeNodeIds?.includes(nodeId)),
+    isReinstalled: before.facts.machineId !== facts.machineId,
+  };
 }
 
 async function unfitAddresses(
@@ -283,7 +303,17 @@ async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts
 function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOrder {
   const { carried, wanted, moves } = facts;
   const member = carried.find((one) => one.clusterId === clusterId);
-  return { clusterId, title: `${titleOf(facts)}: ${name}`, moves, says: member && linesOfMove(member, wanted) };
+  const title = `${titleOf(facts)}: ${name}`;
+  if (moves) return { clusterId, title, moves, says: member && linesOfMove(member, wanted) };
+  const home = otherHomeIn(facts);
+  if (!home?.hasNodes) return { clusterId, title, moves };
+  const install = [`change the paths of ${member?.name} from ${home.was} to ${home.is}`];
+  return {
+    clusterId,
+    title,
+    moves: true,
+    says: { install, start: [`start or restart ${member?.name}; other pending changes are also applied`] },
+  };
 }
 
 async function beginFollowing(

@@ -7,6 +7,7 @@ import {
   listenAddressesOf,
   type NodeAddresses,
 } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
+import { hostLayout, nodeLayout } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type HostFacts, hostFactsSchema } from '../../../contract/host-facts.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredHost } from '../../state/store/records.ts';
@@ -26,6 +27,8 @@ export interface GatheredFacts {
   readonly facts: HostFacts;
   readonly place: NonNullable<StoredHost['place']>;
   readonly homeWritable: boolean;
+  /** Ids of the nodes that are installed in the home folder. */
+  readonly homeNodeIds?: readonly string[];
   /** null: unknown. */
   readonly homeDisk: Disk | null;
   readonly life: LoginLife;
@@ -73,6 +76,7 @@ say musl "$musl"
 first /etc/machine-id; say machineId "$line"
 first /proc/sys/kernel/random/boot_id; say bootId "$line"
 [ -w "$HOME" ] && say homeWritable yes || say homeWritable no
+for file in "$HOME"/${hostLayout.nodeDir('n-*')}/${nodeLayout.config}; do [ ! -f "$file" ] || { file=\${file%/*}; say homeNode "\${file##*/}"; }; done
 ${lingeringLines}
 ${ownAddressLines(peer)}
 ${client === peer ? '' : `{\n${ownAddressLines(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
@@ -157,6 +161,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
     }),
     place: { machineId: raw.machineId || null, bootId: raw.bootId || null, homeDevice, homeInode },
     homeWritable: raw.homeWritable === 'yes',
+    homeNodeIds: linesAfter(stdout, 'homeNode='),
     homeDisk,
     life: parseLoginLife(stdout, raw),
     ownAddress: parseOwnAddress(stdout),

@@ -1,8 +1,8 @@
 /**
  * Tries a new login for a host before anything is changed. It is accepted only if it reaches the same machine. The
  * proof is the host key: it must be known for the host's old address. Keys that are known for the new address do not
- * count. If both machine ids are known, they must match as well. They alone prove nothing, because copies of a
- * machine have the same id.
+ * count. At another address, the machine ids must match as well, if both are known. They alone prove nothing, because
+ * copies of a machine have the same id, and a host that was reinstalled has a new one.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,6 +16,7 @@ import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../ssh/basics/target.ts';
 import type { HostConnection } from '../ssh/connection.ts';
 import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
+import { isAtOneAddress } from './duplicate-host.ts';
 import { refuseOtherKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import type { HostTargets, KnownKeys } from './host-targets.ts';
@@ -51,7 +52,8 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
     const stdout = await runScript(connection, { name: 'facts', effect: 'reads', shell });
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
-    if (was !== null && is !== null && was !== is)
+    const isSameWay = isAtOneAddress(wanted, before) && wanted.via === before.via && wanted.alias === before.alias;
+    if (!isSameWay && was !== null && is !== null && was !== is)
       throw otherMachine(login, `its machine ID is ${is}, but ${before.name} has the ID ${was}`);
     if (login.fingerprint !== null && known.lines.length > 0)
       await refuseOtherKey({ name: before.name, known, connection }, login.fingerprint);

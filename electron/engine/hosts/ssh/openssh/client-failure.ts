@@ -118,7 +118,16 @@ function errorOf(target: SshTarget, reason: Reason, said: { line: string; stderr
   const atHop = hop && { problem: `jump host ${hostLabel(hop)}: ${reason.problem}`, isAtHop: true };
   const hadPassword = hop === null && reason.kind === 'authFailed' && target.openSsh?.auth.kind === 'password';
   const nextStep = hadPassword ? WRONG_PASSWORD : reason.nextStep;
-  return new SshError({ ...reason, ...atHop, nextStep, host: hostLabel(target), cause: new Error(said.stderr.trim()) });
+  const isRefused = hop === null && reason.kind === 'authFailed';
+  const remedies = isRefused ? [{ kind: 'changeUser', host: target.name } as const] : undefined;
+  return new SshError({
+    remedies,
+    ...reason,
+    ...atHop,
+    nextStep,
+    host: hostLabel(target),
+    cause: new Error(said.stderr.trim()),
+  });
 }
 
 /**

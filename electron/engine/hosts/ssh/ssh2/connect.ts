@@ -5,7 +5,7 @@
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { Patience } from '../../../../../cluster-node/shared/basics/patience.ts';
-import { type Advice, asNextStep } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { adviceOnRefusedKeys } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { Link } from '../basics/link.ts';
@@ -239,7 +239,8 @@ class Attempt {
     if (target.onlyOpenSsh !== undefined)
       return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for this host`);
     if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
-    return hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
+    const text = hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
+    return advice(text, { kind: 'changeUser', host: target.name });
   }
 }
 
