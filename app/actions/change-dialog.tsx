@@ -31,7 +31,7 @@ interface Terms {
   readonly note?: string;
   /** false keeps it from running. A preview's `refusals` do so too. */
   readonly mayRun?: boolean;
-  /** Each of these must be ticked, and so must a preview's `losses`. */
+  /** Each of these must be ticked, and so must a preview's `losses` and `downgrade`. */
   readonly accept?: readonly (false | { label: string; hint?: string })[];
   /** `name` must be typed. The label is "Type NAME to confirm that THAT", with `called` for a name that is not shown. */
   readonly confirm?: false | { name: string; that?: string; called?: string };
@@ -41,7 +41,7 @@ interface Terms {
 
 /** The dialog itself acts on these fields of a preview. */
 type AnyPreview =
-  | (object & Partial<Pick<Preview, 'losses'>> & { refusals?: Readonly<Preview['refusals']> | undefined })
+  | (object & Partial<Pick<Preview, 'losses' | 'downgrade'>> & { refusals?: Readonly<Preview['refusals']> | undefined })
   | undefined;
 
 export interface Previewing<Order, Shown> {
@@ -145,7 +145,11 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
     label: 'Accept these consequences for clients or data',
     hint: losses.join(' '),
   };
-  const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses] }, subject);
+  const ofDowngrade = shown?.downgrade !== undefined && {
+    label: `Downgrade the nodes from Synod ${shown.downgrade.from} to ${shown.downgrade.to}`,
+    hint: 'To keep their release, upgrade this console instead.',
+  };
+  const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses, ofDowngrade] }, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
 

@@ -21,6 +21,8 @@ it.for<[Matter, Consent, string | null, RegExp]>([
   [{ way: 'warning' }, {}, null, /^runs/],
   [{ way: 'warning' }, {}, 'no', /^Declined/],
   [{ way: 'commands' }, { yes: true }, null, /^UsageError.*--allow-commands$/],
+  [{ way: 'downgrade' }, { yes: true, confirm: 'a', plan: 'abcd' }, null, /^UsageError.*--allow-downgrade$/],
+  [{ way: 'downgrade' }, { allowDowngrade: true }, null, /^runs/],
   [{ way: 'preview' }, {}, 'yes', /^runs/],
   [{ way: 'preview' }, { json: true }, 'yes', /^OnlyShown/],
   [{ way: 'members', names }, { confirm: 'a' }, null, /^OnlyShown.*--yes$/],

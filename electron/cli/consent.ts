@@ -1,6 +1,7 @@
 /** The one way to ask before a change: a question at a terminal, an option in a script. */
 import type { ClusterPlan } from '../contract/clusters.ts';
 import { consentToRestarts } from '../contract/consent.ts';
+import { describeDowngrade } from '../contract/downgrade.ts';
 import type { ClusterView, Failure } from '../contract/model.ts';
 import { hasRestarts } from '../contract/plan.ts';
 import type { StepsOrder } from '../contract/planned-steps.ts';
@@ -12,7 +13,13 @@ import { hintsFor } from './hints.ts';
 import { indented } from './lines.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
 
-const flags = { yes: '--yes', confirm: '--confirm', plan: '--plan', allowCommands: '--allow-commands' } as const;
+const flags = {
+  yes: '--yes',
+  confirm: '--confirm',
+  plan: '--plan',
+  allowCommands: '--allow-commands',
+  allowDowngrade: '--allow-downgrade',
+} as const;
 
 export type Consent = GlobalOptions & { readonly [_ in keyof typeof flags]?: string | boolean | undefined };
 
@@ -32,6 +39,7 @@ const ways = {
   question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
   warning: { by: ['yes', 'confirm'], otherwise: 'warn' },
   commands: { by: ['allowCommands'], otherwise: 'refuse', lead: 'To allow them' },
+  downgrade: { by: ['allowDowngrade'], otherwise: 'refuse', lead: 'Upgrade this console. To downgrade instead' },
   preview: { by: ['yes', 'confirm'], otherwise: 'show' },
   members: { by: ['yes'], otherwise: 'show' },
   plan: { by: ['yes'], otherwise: 'show', neverAsks: true },
@@ -39,6 +47,7 @@ const ways = {
   file: { by: ['yes', 'plan'], otherwise: 'show' },
   // A line that is missing from a file deletes a node, so `--yes` is not enough.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
+  hostWithNodes: { by: ['confirm'], otherwise: 'refuse', lead: 'To remove it from this console only' },
 } as const satisfies Record<string, Way>;
 
 export interface Matter {
@@ -121,7 +130,10 @@ export function noteSteps(given: Consent, runs: readonly string[] = []): void {
 
 /** Like `noteSteps`. The change's own call reports a wrong order, and a console of an earlier release shows no steps. */
 export async function notePlannedSteps(given: Consent, client: EngineClient, order: StepsOrder): Promise<void> {
-  if (readsSteps(given)) noteSteps(given, (await client.plans.steps(order).catch(() => null))?.runs);
+  if (!readsSteps(given)) return;
+  const { runs, warnings = [] } = (await client.plans.steps(order).catch(() => null)) ?? {};
+  noteSteps(given, runs);
+  for (const warning of warnings) note(`  note: ${warning}`);
 }
 
 /** Throws CommandFailure if there are any. */
@@ -151,6 +163,16 @@ export async function agreeToPlan(given: Consent, cluster: ClusterView, plan: Cl
   if (given.yes || (given.plan && !plan.stopsWrites)) note(...costs.map((cost) => `  note: ${cost}`));
   else if (costs.length > 0) await agree(given, { what: costs.join(' ') });
   return consentToRestarts(cluster, plan);
+}
+
+/** Asks if the preview names a downgrade, and returns what the call accepts. No other consent covers it. */
+export async function agreeToDowngrade(
+  given: Consent,
+  { downgrade }: Pick<Preview, 'downgrade'>,
+  pinned: OtherOptions = {},
+) {
+  if (downgrade) await agree(given, { way: 'downgrade', what: describeDowngrade(downgrade), pinned });
+  return downgrade;
 }
 
 const votersOf = ({ nodes }: ClusterView): number => nodes.filter(({ standing }) => standing === 'voter').length;

@@ -11,6 +11,11 @@ export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional 
 export const whyOption = { '--why <text>': 'reason to record in the audit log' };
 export const yesOption = { '--yes': 'proceed without asking for confirmation' };
 
+export const downgradeOption = {
+  '--allow-downgrade':
+    'allow this console to install its release on nodes that run a later one; --yes alone is not enough',
+};
+
 /** `what`: the kind of thing whose name `--confirm` takes. */
 export function consentOptions<What extends string>(what: What) {
   const named = {

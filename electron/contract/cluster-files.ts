@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { call } from './call.ts';
 import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
 import { clusterPlanSchema } from './clusters.ts';
+import { acceptDowngrade } from './downgrade.ts';
 import { membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, hostViewSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
@@ -76,6 +77,7 @@ export const clusterFileCalls = {
         /** Must repeat each name in `deletes`. */
         confirmNames: z.array(z.string().max(100)).max(100),
         acceptOutage: z.boolean(),
+        acceptDowngrade,
         why: z.string().max(500).nullable(),
       }),
     )

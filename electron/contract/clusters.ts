@@ -14,6 +14,7 @@ import { call } from './call.ts';
 import { certificateFilesSchema } from './cas.ts';
 import { rotateOrderSchema } from './certificates.ts';
 import { consentSchema } from './consent.ts';
+import { acceptDowngrade } from './downgrade.ts';
 import { hostNetworkSchema } from './host-network.ts';
 import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
@@ -119,6 +120,7 @@ export const clusterCalls = {
           .nullable(),
         why: z.string().max(500).nullable(),
         consent,
+        acceptDowngrade,
       }),
     )
     .output(startedSchema.extend({ clusterId: clusterIdSchema })),

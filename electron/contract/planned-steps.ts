@@ -26,5 +26,7 @@ export const planCalls = {
   /** Changes nothing. Only the change's own call judges conflicts with running operations, which pass. */
   steps: call
     .input(orderSchema)
-    .output(previewSchema.pick({ runs: true }).extend({ refusals: z.array(z.string()).optional() })),
+    .output(
+      previewSchema.pick({ runs: true }).extend(previewSchema.pick({ refusals: true, warnings: true }).partial().shape),
+    ),
 };

@@ -1,5 +1,6 @@
 /** What all previews share. Each adds the facts of its own change. */
 import * as z from 'zod';
+import { downgradeSchema } from './downgrade.ts';
 import { failureSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -9,6 +10,8 @@ export const objectionsSchema = z.object({
   warnings: z.array(z.string()),
   /** Those warnings that name what clients or data lose. Missing: none. */
   losses: z.array(z.string()).optional(),
+  /** The change installs an earlier release. The warnings say so too, and the call must accept it. */
+  downgrade: downgradeSchema.optional(),
   remedies: remediesSchema,
   /** How the call would fail, if not as `refused`. */
   failure: failureSchema.optional(),

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { call } from './call.ts';
 import { recoveryConsentSchema } from './consent.ts';
+import { acceptDowngrade } from './downgrade.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
@@ -79,5 +80,5 @@ export const recoveryCalls = {
   /** Reads every disk that is left, and gives the account of the loss. Changes nothing. */
   preview: call.input(recoverySchema).output(recoveryPreviewSchema),
   /** Also continues an interrupted recovery. */
-  run: call.input(recoveryOrderSchema).output(startedSchema),
+  run: call.input(recoveryOrderSchema.extend({ acceptDowngrade })).output(startedSchema),
 };

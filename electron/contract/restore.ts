@@ -13,6 +13,7 @@ import {
 } from './backup.ts';
 import { call } from './call.ts';
 import { restoreConsentSchema } from './consent.ts';
+import { acceptDowngrade } from './downgrade.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
@@ -154,7 +155,7 @@ export const restoreCalls = {
    * `consent`: the preview's. Without it, the facts at the time of the call count.
    */
   run: call
-    .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional() }))
+    .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional(), acceptDowngrade }))
     .output(startedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
   setAside: call.input(z.object({ clusterId: clusterIdSchema })).output(setAsideSchema),

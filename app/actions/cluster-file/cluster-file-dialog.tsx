@@ -62,7 +62,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       }}
       order={isEmpty ? null : file}
       preview={filePreview}
-      run={async (order, { shown: { newHosts, hash, deletes, stopsWrites }, why }) =>
+      run={async (order, { shown: { newHosts, hash, deletes, stopsWrites, downgrade }, why }) =>
         newHosts.length > 0
           ? calls.clusterFiles.addHosts.call(order)
           : calls.clusterFiles.apply.call({
@@ -70,6 +70,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
               plan: hash ?? '',
               confirmNames: deletes,
               acceptOutage: stopsWrites,
+              acceptDowngrade: downgrade,
               why,
             })
       }

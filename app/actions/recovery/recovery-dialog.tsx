@@ -62,10 +62,21 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
           </div>
         ),
       }}
-      run={(order, { shown: { nodes, consent, losesAll, savesMemory }, confirmName, why }) => {
+      run={(
+        order,
+        { shown: { nodes, consent, losesAll, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
+      ) => {
         const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
         const acceptLoss = losesAll || (savesMemory && disksSuffice);
-        return calls.recoveries.run.call({ ...order, survivors, acceptLoss, consent, confirmName, why });
+        return calls.recoveries.run.call({
+          ...order,
+          survivors,
+          acceptLoss,
+          acceptDowngrade,
+          consent,
+          confirmName,
+          why,
+        });
       }}
     />
   );

@@ -18,10 +18,10 @@ export const planPreview: Previewing<ClusterRequest | { clusterId: string }, Clu
   }),
 };
 
-export function applyPlan({ name, hash }: ClusterPlan, why: string | null, consent?: Consent) {
+export function applyPlan({ name, hash, downgrade }: ClusterPlan, why: string | null, consent?: Consent) {
   // Without a hash, the engine would do whatever is necessary now.
   if (hash === null) throw new Error('a refused plan cannot be applied');
-  return calls.clusters.apply.call({ name, plan: hash, why, consent });
+  return calls.clusters.apply.call({ name, plan: hash, why, consent, acceptDowngrade: downgrade });
 }
 
 export const PLAN_THE_REST = 'Plan the remaining steps';

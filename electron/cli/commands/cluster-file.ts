@@ -7,7 +7,7 @@ import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { command, type Given } from '../command.ts';
-import { agree, isAgreed, type Matter } from '../consent.ts';
+import { agree, agreeToDowngrade, isAgreed, type Matter } from '../consent.ts';
 import {
   CommandFailure,
   type GlobalOptions,
@@ -24,7 +24,7 @@ import { storedCluster } from '../find.ts';
 import { follow, printOutcome, waitingFor } from '../follow.ts';
 import { linesOf } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { commaList, whyOption, yesOption } from '../options.ts';
+import { commaList, downgradeOption, whyOption, yesOption } from '../options.ts';
 import type { ReadingClient } from '../reading-client.ts';
 import { confirm } from '../terminal.ts';
 import { readText } from '../text-input.ts';
@@ -39,6 +39,7 @@ export const applyOptions = {
     'if applying --file would delete nodes, name them here to allow it; --yes alone is not enough',
   ),
   '--plan <hash>': 'hash printed by "cluster plan"; nothing is applied if the planned changes are no longer the same',
+  ...downgradeOption,
   ...yesOption,
   ...whyOption,
 };
@@ -92,7 +93,13 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     if (isAgreed(given, matter))
       note(...[...describeSecretFiles(plan), ...plan.warnings].map((one) => `  note: ${one}`));
     await agree(given, matter);
-    const order = { plan: plan.hash ?? '', confirmNames: plan.deletes, acceptOutage: plan.stopsWrites };
+    const acceptDowngrade = await agreeToDowngrade(given, plan);
+    const order = {
+      plan: plan.hash ?? '',
+      confirmNames: plan.deletes,
+      acceptOutage: plan.stopsWrites,
+      acceptDowngrade,
+    };
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order, why: given.why ?? null });
     // Without --plan: after some steps, the rest is a different plan.
     const operation = await follow(client, operationId, applyCommand(plan, given, ['--yes']));
@@ -109,9 +116,17 @@ function matterOf(plan: FilePlan, given: GlobalOptions): Matter {
   return names.length === 0 ? { way: 'file', show } : { way: 'deletingFile', show, what, names };
 }
 
-function applyCommand({ deletes }: FilePlan, { file }: FileOptions, consent: readonly string[]): string {
+function applyCommand({ deletes, downgrade }: FilePlan, { file }: FileOptions, consent: readonly string[]): string {
   const names = deletes.length > 0 ? ['--confirm', deletes.join()] : [];
-  return commandLine(['cluster', 'apply', '--file', file, ...consent, ...names]);
+  return commandLine([
+    'cluster',
+    'apply',
+    '--file',
+    file,
+    ...consent,
+    ...names,
+    ...(downgrade ? ['--allow-downgrade'] : []),
+  ]);
 }
 
 async function readFile(path: string): Promise<GivenFile> {
@@ -158,8 +173,8 @@ export async function addHosts(
     }
   } catch (error) {
     // As with `host add`, a host that cannot be used does not stay.
-    for (const { hostId, reachability } of (await client.fleet.get()).hosts.filter(isOurs))
-      if (reachability.state !== 'reachable') await client.hosts.remove({ hostId });
+    for (const { hostId, name, reachability } of (await client.fleet.get()).hosts.filter(isOurs))
+      if (reachability.state !== 'reachable') await client.hosts.remove({ hostId, confirmName: name });
     throw error;
   }
   await provideSudoPassword(client, isOurs);

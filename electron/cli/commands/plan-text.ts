@@ -32,7 +32,7 @@ export function describePlan(plan: ClusterPlan): Lines {
     ...plan.hosts.map(describeHost),
     `${counted(plan.changes, 'change')} on ${counted(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
     numbered(plan.runs),
-    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
+    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}${plan.downgrade ? ' --allow-downgrade' : ''}`,
   ];
 }
 

@@ -13,7 +13,7 @@ import {
   refuseOtherCas,
 } from '../cluster-options.ts';
 import { command, type Given } from '../command.ts';
-import { agree, agreeToPlan, type Consent, noteSteps } from '../consent.ts';
+import { agree, agreeToDowngrade, agreeToPlan, type Consent, noteSteps } from '../consent.ts';
 import { note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseName, storedCluster } from '../find.ts';
 import { follow, printOutcome } from '../follow.ts';
@@ -122,10 +122,12 @@ async function apply(client: EngineClient, name: string, given: Given<typeof app
   }
   if (existing === undefined && given.plan === undefined && !given.yes)
     throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
+  const acceptDowngrade = plan && (await agreeToDowngrade(given, plan));
   const consent = existing && plan && (await agreeToPlan(given, existing, plan));
   const { plan: hash = null, why = null } = given;
-  const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent });
+  const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent, acceptDowngrade });
   // Without --plan: after some steps, the rest is a different plan.
-  const operation = await follow(client, operationId, commandLine(['cluster', 'apply', name, '--yes']));
+  const rest = commandLine(['cluster', 'apply', name, '--yes', ...(acceptDowngrade ? ['--allow-downgrade'] : [])]);
+  const operation = await follow(client, operationId, rest);
   printOutcome(given, operation, { clusterId });
 }

@@ -12,6 +12,7 @@ import { newCluster, newClusterOptions, refuseDifferences, refuseIgnoredCas } fr
 import { command, type Given, type Values } from '../command.ts';
 import {
   agree,
+  agreeToDowngrade,
   agreeToPreview,
   isAgreed,
   notePlannedSteps,
@@ -25,12 +26,13 @@ import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
 import { indented, type Lines } from '../lines.ts';
 import { momentOptions, pinnedTo, replayMoment, targetOf } from '../moment.ts';
 import { observedCluster } from '../observed.ts';
-import { commaList, consentOptions, whyOption } from '../options.ts';
+import { commaList, consentOptions, downgradeOption, whyOption } from '../options.ts';
 import { print } from '../output.ts';
 import { table } from '../table.ts';
 import { describeContent, generationOption } from './backup.ts';
 
-const inPlaceOptions = { ...consentOptions('name'), ...whyOption };
+const deletingOptions = { ...consentOptions('name'), ...whyOption };
+const inPlaceOptions = { ...downgradeOption, ...deletingOptions };
 const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
 const asNewOptions = { '--name <name>': 'restore into a new cluster with this name', ...newClusterOptions };
 const restoreOptions = {
@@ -135,7 +137,7 @@ need the backup file.`,
     about: 'list the old data that was kept on the hosts when a restore or recovery replaced it',
     options: {
       '--delete': "delete the old data from the cluster's current hosts; you can then no longer roll back to it",
-      ...inPlaceOptions,
+      ...deletingOptions,
     },
     prepare(given) {
       if (!given.delete && given.flags.length > 0) throw new UsageError('--yes, --confirm and --why need --delete');
@@ -189,7 +191,9 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         print(describeLoss(preview), isAgreed(given) ? 'stderr' : 'stdout');
       const what = `This gives up the other nodes of ${name}, and any data that exists only on those nodes.`;
       await agreeToPreview(given, preview, { what, names: [name], refusalsAdvise: true });
+      const acceptDowngrade = await agreeToDowngrade(given, preview);
       const started = client.recoveries.run({
+        acceptDowngrade,
         clusterId,
         without,
         survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),
@@ -235,7 +239,8 @@ async function restoreInPlace(
   const what = `This replaces the data of ${name}.`;
   await agreeToPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
-  const { operationId } = await client.restores.run(order);
+  const acceptDowngrade = await agreeToDowngrade(given, preview, pinned);
+  const { operationId } = await client.restores.run({ ...order, acceptDowngrade });
   printOutcome(given, await follow(client, operationId, again(pinned)), { clusterId, preview });
 }
 

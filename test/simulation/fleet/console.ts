@@ -175,6 +175,9 @@ function logTo(watcher: Watcher, process: VirtualProcess) {
   return pino({ level: 'debug', base: null, timestamp: false }, { write });
 }
 
+/** From here on, release N has the version N.0.0. Those before are builds of one version. */
+const FIRST_NUMBERED_RELEASE = 10;
+
 function resourcesIn(folder: string, release: number): EngineResources {
   const [runtime, nodeBundlePath] = [join(folder, 'runtime'), join(folder, `release-${release}`)];
   writeFileSync(runtime, 'runtime');
@@ -185,7 +188,7 @@ function resourcesIn(folder: string, release: number): EngineResources {
     runtimePackages: {},
     runtimeCacheDir: folder,
     nodeBundlePath,
-    nodeBundleVersion: `${VERSION}-${release}`,
+    nodeBundleVersion: `${release < FIRST_NUMBERED_RELEASE ? VERSION : `${release}.0.0`}-${release}`,
     labServerPath: null,
     historyThreadPath: null,
     simulatorPath: '',

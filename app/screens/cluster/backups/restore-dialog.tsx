@@ -85,8 +85,8 @@ function RestoreDialog(
       asksWhy
       order={source && { clusterId: cluster.clusterId, source }}
       preview={{ ask: calls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}
-      run={(order, { shown: { consent }, confirmName, why }) =>
-        calls.restores.run.call({ ...order, consent, confirmName, why })
+      run={(order, { shown: { consent, downgrade }, confirmName, why }) =>
+        calls.restores.run.call({ ...order, consent, acceptDowngrade: downgrade, confirmName, why })
       }
     />
   );

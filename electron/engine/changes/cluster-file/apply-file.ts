@@ -31,6 +31,7 @@ export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
       cluster: null,
       lock: 'ignore',
       touches: { reserves: cluster ? [cluster.clusterId] : [] },
+      downgrade: shown.downgrade,
       refusals: first === undefined ? notAgreed : [advice(first, ...(shown.remedies ?? [])), ...more],
       steps: steps.map((step, at) => {
         const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);

@@ -17,6 +17,8 @@ export function clusterFileHandlers(parts: FileParts) {
     addHosts: os.addHosts.handler(async ({ input: { text, source, folder } }) => ({
       waiting: await addHosts(parts, await hostsOf(parts, readClusterFile(text, source), folder)),
     })),
-    apply: os.apply.handler(({ input }) => beginChange(parts, applyFile, { order: input, why: input.why })),
+    apply: os.apply.handler(({ input }) =>
+      beginChange(parts, applyFile, { order: input, why: input.why, acceptDowngrade: input.acceptDowngrade }),
+    ),
   });
 }

@@ -3,6 +3,7 @@ import type { ContractRouterClient } from '@orpc/contract';
 import type { FileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { Contract } from '../../../contract/contract.ts';
+import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { ConfigWorld } from '../../hosts/ssh/config/world.ts';
@@ -52,6 +53,7 @@ export interface Step extends Partial<FileStep>, Objections {
   readonly title: string;
   /** Name of the node that it deletes. */
   readonly deletes?: string;
+  readonly downgrade?: Downgrade | undefined;
   /** It changes only duties, so it finishes nothing that an earlier step has left. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */

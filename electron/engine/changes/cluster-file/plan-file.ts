@@ -87,11 +87,13 @@ function withPresentRecording({ file, has }: ReadFile, cluster: StoredCluster | 
 export function showPlan(facts: FileFacts): FilePlan {
   const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
+  const downgrade = steps.find((step) => step.downgrade)?.downgrade;
   const shown = {
     name: file.name,
     clusterId: cluster?.clusterId ?? null,
     deletes: steps.flatMap(({ deletes }) => deletes ?? []),
     stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
+    ...(downgrade && { downgrade }),
   };
   // The plan of a new cluster has ids and free ports that are drawn anew.
   const agreed = {

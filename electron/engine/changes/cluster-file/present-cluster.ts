@@ -64,10 +64,12 @@ export async function changes(parts: FileReader, desired: DesiredCluster): Promi
     looked !== null &&
     (differences.length === 0 || members.steps.length === 0) &&
     !placed.some(({ host }) => changesLeaderSite(file, host));
-  const runs = (isForeseen && looked.runs) || runsOf(planApply({}, observeStored(parts, cluster.clusterId)));
+  const planned = planApply({}, observeStored(parts, cluster.clusterId));
+  const runs = (isForeseen && looked.runs) || runsOf(planned);
+  const downgrade = looked?.downgrade ?? planned.downgrade;
   const needsAll = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
   const stopsWrites = needsAll || looked?.stopsWrites === true;
-  const apply = (title: string) => applyStep(desired, { title, runs, stopsWrites });
+  const apply = (title: string) => applyStep(desired, { title, runs, stopsWrites, downgrade });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0

@@ -1,7 +1,6 @@
 import { implement } from '@orpc/server';
 import type { RestoreRequest } from '../../../contract/backup.ts';
 import { clusterCalls } from '../../../contract/clusters.ts';
-import type { Consent } from '../../../contract/consent.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { clusterSeries } from '../../monitoring/telemetry/series.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -16,6 +15,7 @@ import { restart } from '../install/cluster/restart.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { beginMembersChange, previewMembers } from '../members/members.ts';
 import { viewSharedRecord } from '../record/shared-record.ts';
+import type { Accepted } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { access, configure } from './cluster-acts.ts';
 import { create, previewCreation, restoreAsNew } from './new-cluster.ts';
@@ -56,7 +56,7 @@ export function clusterHandlers(parts: ProvisioningParts, follower: Follower) {
 /** `plan`: the hash of the approved plan. null: whatever is necessary now. An outdated plan makes the operation fail. */
 function beginApply(
   parts: ProvisioningParts,
-  { name, plan, ...accepted }: { name: string; plan: string | null; why: string | null; consent?: Consent | undefined },
+  { name, plan, ...accepted }: Accepted & { name: string; plan: string | null },
 ): Promise<Operation> {
   const existing = parts.store.listClusters().find((cluster) => cluster.name === name);
   const planned = findPlan(parts, name, plan);

@@ -4,6 +4,7 @@
  */
 
 import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
@@ -42,6 +43,7 @@ import { whyBehind } from '../record/shared-record.ts';
 import { refusedBy, runsOf } from '../runner/admission.ts';
 import type { Change, Plan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';
+import { refuseDowngrade } from '../runner/downgrade.ts';
 
 export interface ApplyOptions {
   /** Missing: "Apply to" the cluster. */
@@ -95,6 +97,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     phase.readRecord,
     { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
     refuseEmptied(before),
+    refuseRestOfDowngrade,
     ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.leaveStopped] : []),
@@ -122,6 +125,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     title,
     audit: { title: follows ? title : usualTitle, plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
+    downgrade: downgradeTo(wanted.releaseVersion, [before.releaseVersion]),
     resume: { order: { kind: 'applyPlan', cluster: before.name } },
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
     lock: 'byStep',
@@ -135,6 +139,16 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     },
   };
 }
+
+/** After a downgrade that did not finish, only the hosts show that some nodes still have the later release. */
+const refuseRestOfDowngrade: RolloutStep = {
+  title: 'Refuse a downgrade that was not confirmed',
+  risk: 'none',
+  run({ cluster, hosts, acceptDowngrade }) {
+    const installed = hosts.map(({ looked }) => looked.release);
+    refuseDowngrade(cluster.name, downgradeTo(cluster.releaseVersion, installed), acceptDowngrade);
+  },
+};
 
 /** Without an agreed plan, the hosts may need anything. */
 function linesOf(agreed: PlanRecord | null): ApplyLines {

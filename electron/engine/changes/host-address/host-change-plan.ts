@@ -25,6 +25,8 @@ export interface CarriedCluster {
   /** This console has the key of its authority. */
   readonly hasKey: boolean;
   readonly unsignable: readonly Advice[];
+  /** New addresses need an apply, which would downgrade it. */
+  readonly tooOld?: readonly Advice[];
   /** Names of its other hosts that do not answer. */
   readonly away: readonly string[];
   /** Ids of the nodes that were stopped on purpose. */
@@ -103,6 +105,7 @@ export function refusalsOf(facts: HostChangeFacts): Advice[] {
   return [
     ...clusters.flatMap(({ conflicts }) => conflicts),
     ...(moves ? clusters : []).flatMap(({ cluster, hasKey, unsignable }) => (hasKey ? unsignable : sayNoKey(cluster))),
+    ...(moves ? clusters : []).flatMap(({ tooOld = [] }) => tooOld),
     ...refusalsOfLogin(facts),
   ];
 }

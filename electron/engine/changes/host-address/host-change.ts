@@ -24,6 +24,7 @@ import { runsOf } from '../runner/admission.ts';
 import { type Accepted, type Change, handedOn, type Looking, type Work } from '../runner/change.ts';
 import { conflictRefusals, refuseConflict } from '../runner/conflicts.ts';
 import { refuseOutdated } from '../runner/consent.ts';
+import { refusalsForAge } from '../runner/downgrade.ts';
 import { midway } from '../runner/outcomes.ts';
 import { beginChange } from '../runner/runner.ts';
 import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
@@ -194,7 +195,18 @@ async function observeCluster(
   const away = await hostsAway(parts, cluster, move);
   const status = parts.nodes.status(clusterId);
   const stopped = stoppedOnPurpose(parts, clusterId);
-  return { cluster, status, conflicts, hasKey, unsignable, away, stopped, stored: observeStored(parts, clusterId) };
+  const tooOld = refusalsForAge(cluster, parts.resources.nodeBundleVersion);
+  return {
+    cluster,
+    status,
+    conflicts,
+    hasKey,
+    unsignable,
+    tooOld,
+    away,
+    stopped,
+    stored: observeStored(parts, clusterId),
+  };
 }
 
 /** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */

@@ -10,6 +10,7 @@ import type { ClusterContext } from '../install/host/context.ts';
 import { rebootWarnings } from '../install/plan/lifetime-fitness.ts';
 import { whyBehind } from '../record/shared-record.ts';
 import { refusalBy } from '../runner/admission.ts';
+import { refusalsForAge } from '../runner/downgrade.ts';
 import { awaitReports, isHeardSince } from '../runner/follow.ts';
 import { consequencesOf, type Situation } from './consequences.ts';
 import { type Coming, carriedBeside, unfitFor, withKeptDisk } from './newcomer.ts';
@@ -36,7 +37,8 @@ export async function observeMembers(parts: ClusterContext, order: MembersOrder)
   const cluster = store.cluster(clusterId);
   const member = 'nodeId' in change ? memberOf(parts, cluster, change.nodeId) : null;
   const coming = 'hostId' in change ? change : null;
-  const unfit = coming ? await unfitFor(parts, cluster, coming) : [];
+  const tooOld = change.kind === 'remove' ? [] : refusalsForAge(cluster, parts.resources.nodeBundleVersion);
+  const unfit = coming && tooOld.length === 0 ? await unfitFor(parts, cluster, coming) : tooOld;
   const missingKey = await refusalBy(parts.keysOf(clusterId).refuseWithoutKey(cluster.name));
   const { nowUnixMs } = nodes.status(clusterId);
   const status = await awaitReports(nodes, cluster, (now) => isHeardSince(now, nowUnixMs));

@@ -15,11 +15,12 @@ export function recoveryHandlers(parts: ProvisioningParts) {
       refuseConflict(parts.operations, { cluster: parts.store.cluster(input.clusterId) });
       return previewOf((await planChange(parts, recovery, { order: { ...input, signal } })).facts);
     }),
-    run: os.run.handler(({ input: { clusterId, without, confirmName, why, consent, ...agreed } }) =>
+    run: os.run.handler(({ input: { clusterId, without, confirmName, why, consent, acceptDowngrade, ...agreed } }) =>
       beginChange(parts, recovery, {
         order: { clusterId, without, agreed },
         confirmName,
         why,
+        acceptDowngrade,
         consent: consent && fromRecoveryConsent(clusterId, consent),
       }),
     ),

@@ -2,6 +2,7 @@
 
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { asRecoveryConsent } from '../../../contract/consent.ts';
+import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { RecoveryChoice, RecoveryOrder, RecoveryPreview } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
@@ -85,6 +86,7 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       warnings: facts.missingKey ? [] : warnings,
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: consentOf(facts, continues),
+      downgrade: downgradeTo(facts.releaseVersion, [facts.cluster.releaseVersion]),
       steps: steps.map((step) =>
         ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
       ),

@@ -11,6 +11,7 @@ import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts
 import { generationOf, sharesPort } from '../../state/store/records.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';
 import { differ, sayUnused } from '../install/plan/one-side.ts';
+import { sayOtherRelease } from '../runner/downgrade.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
 import { rivalSince, unreadOfPresent } from './remains.ts';
@@ -287,8 +288,7 @@ function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: re
   const warnings = settingLosses(cluster);
   if (unmanaged.length > 0)
     warnings.push(`No console has installed ${listed(unmanaged)}: stop each such node manually. Its disk is not read.`);
-  if (cluster.releaseVersion !== releaseVersion)
-    warnings.push(`The nodes are also upgraded, from ${cluster.releaseVersion} to ${releaseVersion}.`);
+  warnings.push(...sayOtherRelease(cluster, releaseVersion));
   if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);
   return warnings;
 }

@@ -4,6 +4,7 @@ import { formatBytes, listed } from '../../../../cluster-node/shared/contract/co
 import { wayToRenew } from '../../../contract/certificates.ts';
 import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';
+import { sayOtherRelease } from '../runner/downgrade.ts';
 import type { RestoreFacts } from './facts.ts';
 
 export function refusalsOf({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
@@ -78,8 +79,6 @@ export function warningsOf({
     ),
     ...stopped.map((node) => `${node} was stopped on purpose, but will also be started.`),
     ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${listed(unmanaged)}.`]),
-    ...(cluster.releaseVersion === releaseVersion
-      ? []
-      : [`The nodes are also upgraded, from ${cluster.releaseVersion} to ${releaseVersion}.`]),
+    ...sayOtherRelease(cluster, releaseVersion),
   ];
 }

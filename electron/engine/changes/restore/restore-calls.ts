@@ -24,11 +24,11 @@ export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
       const order = { ...input, isPreview: true } as const;
       return previewOf(order, (await planChange(parts, restore, { order })).facts);
     }),
-    run: os.run.handler(async ({ input: { confirmName, why, ...order } }) => {
+    run: os.run.handler(async ({ input: { confirmName, why, acceptDowngrade, ...order } }) => {
       // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
       const consent = order.consent && fromRestoreConsent(order.clusterId, order.consent);
-      const operation = await beginChange(parts, restore, { order, confirmName, why, consent });
+      const operation = await beginChange(parts, restore, { order, confirmName, why, consent, acceptDowngrade });
       const name = (order.source.kind === 'backup' && order.source.name) || '';
       noteRun(parts, order.clusterId, { name, operationId: operation.operationId });
       return operation;

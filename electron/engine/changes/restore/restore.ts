@@ -4,6 +4,7 @@
  */
 import { keyCount } from '../../../contract/change-list.ts';
 import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
+import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { generationOf } from '../../state/store/records.ts';
@@ -57,6 +58,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
       ],
       warnings: warningsOf(facts),
       consent: found,
+      downgrade: downgradeTo(facts.releaseVersion, [cluster.releaseVersion]),
       confirms: {
         name: cluster.name,
         refusal: `This replaces the data of ${cluster.name}, and the cluster name was not entered as confirmation. Nothing was changed.`,

@@ -10,6 +10,7 @@ import type { StoredCluster } from '../../state/store/records.ts';
 import { type Accepted, type AnyOutline, type Change, type Looking, type RunnerContext, type Step } from './change.ts';
 import { busy, conflictOf, isConflict, sayRunning, unfinishedChange } from './conflicts.ts';
 import { consentOf, refuseOutdated } from './consent.ts';
+import { refuseDowngrade } from './downgrade.ts';
 import { withoutDoneSteps } from './progress.ts';
 import { takesLock } from './run-steps.ts';
 
@@ -76,14 +77,16 @@ function behindFor({ store, nodes }: Looking<RunnerContext>, { cluster, lock }: 
   return behind ? new FailureError(behind) : null;
 }
 
-type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings'> & { readonly steps: readonly Step<never>[] };
+type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings' | 'downgrade'> & {
+  readonly steps: readonly Step<never>[];
+};
 
 /** The fields that all previews have. */
 export function previewOfPlan(plan: Shown) {
-  const { title, refusals = [], warnings = [] } = plan;
+  const { title, refusals = [], warnings = [], downgrade } = plan;
   const texts = refusals.map((one) => (one instanceof FailureError ? failureAsAdvice(one.failure) : one));
   const failure = refusals[0] instanceof FailureError && { failure: refusals[0].failure };
-  return { title, runs: runsOf(plan), ...objections(texts, warnings), ...failure };
+  return { title, runs: runsOf(plan), ...objections(texts, warnings), ...(downgrade && { downgrade }), ...failure };
 }
 
 /** A plan's steps as every preview shows them. */
@@ -93,7 +96,8 @@ export function runsOf({ steps }: Pick<Shown, 'steps'>): string[] {
 
 /**
  * Returns the consent under which nodes are stopped. Nothing may be awaited between this and the start of the operation.
- * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `notConfirmed`. Then nothing was changed.
+ * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
+ * Then nothing was changed.
  */
 export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted): Consent | undefined {
   const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
@@ -109,6 +113,7 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
       message: `${warnings.map(textOf).join(' ')} Nothing was changed.`,
       nextStep: 'Accept that writes may stop, or bring back nodes first.',
     });
+  refuseDowngrade(cluster?.name, plan.downgrade, accepted.acceptDowngrade);
   if (confirms && confirmName !== confirms.name)
     throw new FailureError({
       kind: 'notConfirmed',

@@ -5,6 +5,7 @@
  */
 import type { Logger } from 'pino';
 import { type Consent } from '../../../contract/consent.ts';
+import type { Downgrade } from '../../../contract/downgrade.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodePort, NodeReader } from '../../monitoring/live/node-port.ts';
@@ -62,6 +63,8 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly warnings?: readonly Advice[];
   /** What the operator accepts with this plan. The call fails if that is worse than the consent that came with it. */
   readonly consent?: Consent | undefined;
+  /** It installs an earlier release than the cluster has. The call fails unless it accepts that. */
+  readonly downgrade?: Downgrade | undefined;
   /** Data is deleted or replaced, so `name` must be typed. `refusal` says why, if it was not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;
   readonly touches?: Touches | undefined;
@@ -147,6 +150,7 @@ export interface Accepted {
   readonly consent?: Consent | undefined;
   /** false: refuse a plan whose consent includes an outage. */
   readonly acceptOutage?: boolean;
+  readonly acceptDowngrade?: Downgrade | undefined;
   readonly confirmName?: string | null;
   readonly why?: string | null;
   /** The running operation that asks for the change. It is no conflict. */
@@ -163,6 +167,7 @@ export interface Work<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly claim: Cluster extends null ? Lock : ReturnType<Context['newClaim']>;
   /** In a request to `beginChange`, it makes that change a part of this one. All parts must be of one cluster. */
   readonly asPart: Pick<Accepted, 'askedBy' | 'outer' | 'why'>;
+  readonly acceptDowngrade?: Accepted['acceptDowngrade'];
   /** Its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;

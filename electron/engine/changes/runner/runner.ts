@@ -85,7 +85,7 @@ function underLock(
 ) {
   const { cluster, lock, unfinished, resume } = admitted;
   const { operationId } = run;
-  const { why = null, outer } = job.request;
+  const { why = null, outer, acceptDowngrade } = job.request;
   const { name, planLater } = job.change;
   const { kind, title, plan: hash = null } = { ...admitted, ...admitted.audit };
   return parts.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
@@ -96,7 +96,7 @@ function underLock(
       ? parts.newClaim({ cluster, kind, title, needs, change, endsOrder: unfinished === 'ends' }, { run, log, outer })
       : lockForParts(parts.newLock(title, { run, log }), run);
     const asPart = { askedBy: operationId, outer: claim.shared, why };
-    const work = { parts, cluster, claim, run: claim.run, log, consent, asPart };
+    const work = { parts, cluster, claim, run: claim.run, log, consent, acceptDowngrade, asPart };
     const checkPuts = watchPuts(parts, admitted);
     try {
       if (planLater) await runSteps(work, { name, plan: admitted });

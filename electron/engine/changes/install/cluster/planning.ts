@@ -10,6 +10,7 @@ import {
   DEFAULT_HEARTBEAT_MS,
 } from '../../../../../cluster-node/shared/contract/cluster/node-config.ts';
 import { type ClusterPlan, type clusterRequestSchema } from '../../../../contract/clusters.ts';
+import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
 import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
@@ -113,7 +114,7 @@ export async function planStoredCluster(
   refusals.push(...(await observeSettings(parts, cluster)));
   return refusals.length > 0
     ? refusedPlan(judged, refusals)
-    : planOnHosts(parts, judged, { draft: null, desiredHosts });
+    : planOnHosts(parts, judged, { draft: null, desiredHosts, release: cluster.releaseVersion });
 }
 
 /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
@@ -126,7 +127,7 @@ export async function unsignableNodes(
   return unsignable(await keysOf(clusterId).issuer(), nodes);
 }
 
-/** Uses the versions of this build. So a cluster that was started with an older build continues with this one. */
+/** Uses the versions of this build, whether they are later or earlier. A change that calls this must set `Plan.downgrade`. */
 export function withVersions(parts: ClusterContext, cluster: StoredCluster): StoredCluster {
   const { runtimeVersion, nodeBundleVersion } = parts.resources;
   return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
@@ -276,10 +277,15 @@ export function clusterOfDraft(
   };
 }
 
+/** `release`: the stored one of a cluster that exists. */
 async function planOnHosts(
   parts: ClusterContext,
   judged: JudgedPlan,
-  { draft, desiredHosts }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[] },
+  {
+    draft,
+    desiredHosts,
+    release = '',
+  }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; release?: string },
 ): Promise<ClusterPlan> {
   const looked = await allHosts(desiredHosts, (desired) => lookOrRefuse(parts, desired, draft === null));
   const left = draft === null ? await leftForLater(parts, looked) : [];
@@ -304,9 +310,15 @@ async function planOnHosts(
   parts.store.putDocument(PLANS, record.hash, record);
   const later = refusalsOf(true);
   const doubts = inOrder.flatMap(({ desired, found }) => objectionsTo(desired.host.name, found.findings).warnings);
+  const downgrade = downgradeTo(parts.resources.nodeBundleVersion, [
+    release,
+    ...inOrder.map(({ found }) => found.release),
+  ]);
   return {
     ...judged,
+    ...(downgrade && { downgrade }),
     warnings: [
+      ...(downgrade ? [describeDowngrade(downgrade)] : []),
       ...judged.warnings,
       ...desiredHosts.slice(0, 1).flatMap(({ cluster }) => saySettingsConflict(cluster) ?? []),
       ...sayReinstalled(seen),

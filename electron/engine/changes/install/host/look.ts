@@ -3,15 +3,19 @@
  * nothing.
  */
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import * as z from 'zod';
 import {
   birthOf,
   type HostPlace,
   hostPlace,
   KNOWN_DISKS_FILE,
+  type NodePlace,
+  nodeLayout,
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { loginFor } from '../../../hosts/port/host-port.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { jsonAs } from '../../../state/basics/attempt.ts';
 import type { FailureFacts } from '../../../state/failures/failure.ts';
 import {
   dataFoldersOf,
@@ -21,6 +25,7 @@ import {
   type StoredMember,
 } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
+import { consoleTooOld } from '../../runner/downgrade.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
 import { type Holding, membersMetIn } from '../plan/emptied-hosts.ts';
@@ -45,8 +50,11 @@ export interface LookedHost {
   readonly obstacle: (FailureFacts & { host: string }) | null;
   readonly gone: GoneInput;
   readonly holds: Holding;
+  /** The version of the release that the node's files name. Empty: it is not installed. */
+  readonly release: string;
 }
 
+const launchSchema = z.object({ release: z.string() });
 const DIGESTS = 'digests';
 const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(), digest: z.string() }));
 
@@ -97,7 +105,10 @@ export async function lookAtHost(
   const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
   const findings = isGone ? [] : findingsFor(parts.store, desired, seen);
-  const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ?? firstRefusal(findings);
+  // This console's program would be written under the name of the later release.
+  const tooOld = isGone ? null : consoleTooOld(desired.cluster, parts.resources.nodeBundleVersion);
+  const problem =
+    tooOld ?? obstacleIn({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ?? firstRefusal(findings);
   return {
     place,
     gathered,
@@ -107,6 +118,7 @@ export async function lookAtHost(
     findings,
     obstacle: problem && { ...problem, host: desired.host.name },
     gone: { ...gone, observed },
+    release: releaseIn(observed, place.node(at.nodeId)),
     holds: {
       config: observed.contents.has(place.node(at.nodeId).config),
       data: observed.filled.has(seen.dataDir),
@@ -115,6 +127,11 @@ export async function lookAtHost(
       met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
     },
   };
+}
+
+function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePlace): string {
+  const launch = jsonAs(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
+  return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
 }
 
 function isSeed(resource: Resource): boolean {

@@ -27,7 +27,7 @@ import { needrestartOverride } from './needrestart.ts';
 import { parentOf } from './observed-host.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { storageReader } from './storage-reader.ts';
-import { unitOf } from './unit.ts';
+import { DOWNGRADE_NOTE, unitOf } from './unit.ts';
 
 export interface DesiredInput {
   readonly place: HostPlace;
@@ -85,7 +85,11 @@ const own = (mode: number): Access => ({ owner: SYSTEM_USER, group: SYSTEM_USER,
 function homeResources(input: DesiredInput): Resource[] {
   const { place, cluster, member } = input;
   const node = place.node(member.nodeId);
-  const launch = { runtime: place.runtime(cluster.runtimeVersion), release: place.release(cluster.releaseVersion) };
+  const launch = {
+    note: DOWNGRADE_NOTE,
+    runtime: place.runtime(cluster.runtimeVersion),
+    release: place.release(cluster.releaseVersion),
+  };
   const configuration = (path: string, access: Access): Resource => folder('Configuration', path, access);
   return [
     ...programs(input),

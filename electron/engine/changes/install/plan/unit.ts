@@ -30,8 +30,11 @@ export interface UnitInput {
   readonly clientPort: number;
 }
 
+/** Consoles up to 0.5.0 do not know what a downgrade is, but their plans show each line that they remove from a file. */
+export const DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
+
 export function unitOf(node: UnitInput): string {
-  return node.place.unit.scope === 'system' ? systemUnit(node) : userUnit(node);
+  return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${DOWNGRADE_NOTE}\n` : userUnit(node);
 }
 
 /** ProtectHome and PrivateTmp hide these from a node in the system place. */

@@ -1,0 +1,28 @@
+/** A change that takes nodes back to an earlier release. It needs a confirmation of its own. */
+import * as z from 'zod';
+
+/** Without its build: 0.6.0. */
+const version = z.string().regex(/^\d+\.\d+\.\d+$/);
+
+export const downgradeSchema = z.object({ from: version, to: version });
+export type Downgrade = z.infer<typeof downgradeSchema>;
+
+/** A call's input: the preview's `downgrade`, once the operator has confirmed it. */
+export const acceptDowngrade = downgradeSchema.optional();
+
+const versionOf = (release: string) => /^\d+\.\d+\.\d+/.exec(release)?.[0] ?? null;
+const compare = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
+
+/** What it means to install `release` over these. Another build of the same version is no downgrade. */
+export function downgradeTo(release: string, present: readonly string[]): Downgrade | undefined {
+  const to = versionOf(release);
+  const from = present
+    .flatMap((one) => versionOf(one) ?? [])
+    .toSorted(compare)
+    .at(-1);
+  return to !== null && from !== undefined && compare(to, from) < 0 ? { from, to } : undefined;
+}
+
+export function describeDowngrade({ from, to }: Downgrade): string {
+  return `This is a downgrade from Synod ${from} to ${to}, because this console is older than the nodes. The earlier release may be unable to read their data.`;
+}

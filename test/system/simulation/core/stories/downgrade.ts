@@ -1,0 +1,108 @@
+/** The cluster was upgraded to a later release, and the console is the earlier one again. */
+import { describe, expect } from 'vitest';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import { backupPathOf } from '../../../../simulation/fleet/stories/follow-advice.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { CLUSTER } from '../../../../simulation/fleet/world.ts';
+
+const [EARLIER, LATER] = [97, 99];
+const downgrade = { from: '99.0.0', to: '97.0.0' };
+const named = { downgrade, warnings: expect.arrayContaining([saying('downgrade from Synod 99.0.0')]) };
+const NOT_CONFIRMED = 'The downgrade was not confirmed';
+const why = null;
+
+async function fallBehind(ann: Desk): Promise<void> {
+  await ann.reopen(LATER);
+  expect((await ann.plan()).downgrade).toBeUndefined();
+  await ann.done(ann.apply());
+  await ann.reopen(EARLIER);
+}
+
+const applyAccepting = (ann: Desk, acceptDowngrade = downgrade) =>
+  ann.calls.clusters.apply({ name: CLUSTER, plan: null, why, acceptDowngrade });
+
+function hostsOnLater({ hosts, place }: Stage): number {
+  const launches = hosts.all.flatMap(({ files }) =>
+    files.list(place.nodesDir).map((nodeId) => files.text(`${place.nodesDir}/${nodeId}/launch.json`)),
+  );
+  return launches.filter((text) => text?.includes('/99.0.0-')).length;
+}
+
+describe('an older console', () => {
+  story('names the downgrade, and applies it only if exactly that was accepted', async (ann, stage) => {
+    await fallBehind(ann);
+    const plan = await ann.plan();
+    expect(plan).toMatchObject(named);
+    await expect(ann.apply(plan.hash)).rejects.toThrow(NOT_CONFIRMED);
+    await expect(ann.calls.clusters.resume({ clusterId: ann.clusterId })).rejects.toThrow(NOT_CONFIRMED);
+    await expect(applyAccepting(ann, { ...downgrade, from: '98.0.0' })).rejects.toThrow(NOT_CONFIRMED);
+    expect(hostsOnLater(stage)).toBe(3);
+    await ann.done(applyAccepting(ann));
+    expect(hostsOnLater(stage)).toBe(0);
+    await expectNothingToApply(ann);
+  });
+
+  story('asks again for the rest of an interrupted downgrade', async (ann, stage) => {
+    await fallBehind(ann);
+    await ann.killedBefore('Take the lock', applyAccepting(ann));
+    await ann.reopen(EARLIER);
+    expect(await ann.plan()).toMatchObject(named);
+    expect(await ann.failure(ann.apply())).toMatchObject({ kind: 'downgradeNotAccepted' });
+    expect(hostsOnLater(stage)).toBe(3);
+    await ann.done(applyAccepting(ann));
+  });
+
+  story('does not install its program under the name of the later release', async (ann) => {
+    await fallBehind(ann);
+    const { clusterId } = ann;
+    const { nodeId } = await ann.nodeOn(3);
+    const coming = { clusterId, hostId: ann.hostId(4), peerPort: null, clientPort: null, dataFolder: null };
+    const tooOld = 'can only install the earlier release';
+    await expect(ann.changeMembers({ kind: 'add', ...coming })).rejects.toThrow(tooOld);
+    await expect(ann.changeMembers({ kind: 'replace', nodeId, ...coming }, 'node-3')).rejects.toThrow(tooOld);
+    await expect(ann.changeMembers({ kind: 'move', clusterId, nodeId, dataFolder: '/mnt' })).rejects.toThrow(tooOld);
+    expect(await ann.failure(ann.restart())).toMatchObject({ kind: 'consoleTooOld' });
+  });
+
+  story('keeps the release when it replaces certificates, or stops and starts a node', async (ann, stage) => {
+    await fallBehind(ann);
+    await ann.done(ann.rotate());
+    await ann.done(ann.act('nodeStop', 1));
+    await ann.done(ann.act('nodeStart', 1));
+    expect(hostsOnLater(stage)).toBe(3);
+  });
+
+  story('restores only with the downgrade accepted', async (ann, stage) => {
+    await fallBehind(ann);
+    const { clusterId } = ann;
+    const source = { kind: 'backup', path: backupPathOf(stage) } as const;
+    await ann.done(ann.calls.backups.take({ clusterId, path: source.path, force: false, why }));
+    expect(await ann.calls.restores.preview({ clusterId, source })).toMatchObject(named);
+    await expect(ann.restore(source)).rejects.toThrow(NOT_CONFIRMED);
+    await ann.done(
+      ann.calls.restores.run({ clusterId, source, confirmName: CLUSTER, why, acceptDowngrade: downgrade }),
+    );
+    expect(hostsOnLater(stage)).toBe(0);
+  });
+
+  story('recovers only with the downgrade accepted', async (ann, stage) => {
+    await fallBehind(ann);
+    stage.empty(2, 3);
+    await ann.reopen(EARLIER);
+    const { clusterId } = ann;
+    const preview = await ann.calls.recoveries.preview({ clusterId });
+    expect(preview).toMatchObject(named);
+    expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'downgradeNotAccepted' });
+    expect(hostsOnLater(stage)).toBe(1);
+    const order = {
+      clusterId,
+      survivors: preview.nodes.map(({ nodeId }) => nodeId),
+      acceptLoss: false,
+      confirmName: CLUSTER,
+      why,
+    };
+    await ann.done(ann.calls.recoveries.run({ ...order, acceptDowngrade: downgrade }));
+    expect(hostsOnLater(stage)).toBe(0);
+  });
+});
