@@ -9,16 +9,19 @@ import { InOrder } from './in-order.tsx';
 /** For a change that has only its steps to show. A half typed order shows none, and running it says what is wrong. */
 export const stepsPreview: Previewing<
   StepsOrder,
-  { runs: string[]; refusals?: string[] | undefined; failure?: Failure }
+  { runs: string[]; refusals?: string[] | undefined; warnings?: string[] | undefined; failure?: Failure }
 > = {
   ask: (order, options) =>
     calls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
   follows: 'typing',
-  render: ({ runs, refusals = [], failure }) =>
+  render: ({ runs, refusals = [], warnings = [], failure }) =>
     refusals.length > 0 ? (
       <Sentences tone="refusal" items={refusals} />
     ) : failure === undefined || failure.kind === 'badInput' ? (
-      <InOrder runs={runs} />
+      <>
+        <InOrder runs={runs} />
+        <Sentences tone="warning" items={warnings} />
+      </>
     ) : (
       <p className="text-dim">Could not preview the steps: {failure.message}</p>
     ),

@@ -6,6 +6,16 @@ export const hostRemovalSchema = z.object({
   hostId: hostIdSchema,
   /** The host will never answer again: forget it, and with it the nodes that their clusters have removed. */
   isGone: z.boolean().default(false),
-  /** Must repeat the host's name if `isGone`. */
+  /** Must repeat the host's name if `isGone`, or if the host has nodes that this console does not list there. */
   confirmName: z.string().nullable().default(null),
 });
+
+export const hostRemovalPreviewSchema = z.object({
+  /** Nodes that the host has, and this console does not list there: "node-2 of orders". */
+  unlisted: z.array(z.string()),
+  /** The host could not be asked. */
+  isFromMemory: z.boolean(),
+  /** Both as sentences. */
+  warnings: z.array(z.string()),
+});
+export type HostRemovalPreview = z.infer<typeof hostRemovalPreviewSchema>;

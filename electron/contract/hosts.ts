@@ -1,7 +1,7 @@
 /** Calls that add, change, check and remove hosts. */
 import * as z from 'zod';
 import { call } from './call.ts';
-import { hostRemovalSchema } from './host-removal.ts';
+import { hostRemovalPreviewSchema, hostRemovalSchema } from './host-removal.ts';
 import { labelsChangeSchema } from './labels.ts';
 import { configuredHostSchema, givenJumpsSchema, transportSchema } from './login.ts';
 import { failureSchema, givenHostSchema, hostIdSchema, hostViewSchema } from './model.ts';
@@ -39,6 +39,8 @@ export const hostCalls = {
   listConfigured: call.output(z.array(configuredHostSchema)),
   /** The hosts that `listConfigured` leaves out, because their entry cannot be used. */
   listUnreadable: call.output(z.array(z.object({ alias: z.string(), failure: failureSchema }))),
+  /** Asks the host for its nodes. Changes nothing. */
+  previewRemoval: call.input(z.object({ hostId: hostIdSchema })).output(hostRemovalPreviewSchema),
   /** Refused while the host carries a cluster's node, unless the host is gone for good. */
   remove: call.input(hostRemovalSchema).output(z.object({ removed: z.boolean() })),
 };

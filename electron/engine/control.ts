@@ -27,6 +27,7 @@ import { Shipping } from './changes/install/host/shipped-files.ts';
 import { Archives, archiveParts } from './changes/kv/archive/archives.ts';
 import { disarmAlarms } from './changes/kv/disarm.ts';
 import { nodesOfClusters } from './changes/kv/nodes-to-ask.ts';
+import { previewRemoval } from './changes/maintenance/host-removal.ts';
 import { maintenanceHandlers } from './changes/maintenance/maintenance-calls.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
 import { closedPathsTo } from './changes/preflight/new-address.ts';
@@ -148,6 +149,7 @@ export function composeControl(outside: Outside) {
         ...shared,
         conflictOn: (cluster) => conflictOf(operations, { cluster }),
         forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
+        previewRemoval: (hostId) => previewRemoval(shared, hostId),
       }),
       ...following.router(hostChangeHandlers(changing)),
     },

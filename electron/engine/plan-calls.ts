@@ -44,7 +44,7 @@ export function planHandlers(shared: ProvisioningParts) {
         case 'endMaintenance':
           return stepsOf(endMaintenance, input);
         case 'reboot':
-          return stepsOf(reboot, input);
+          return stepsOf(reboot, { ...input, isPreview: true });
       }
     }),
   });

@@ -30,7 +30,7 @@ export function AddHostDialog(props: {
   const [tried, setTried] = useState<HostView | null>(null);
   const takeBack = async () => {
     if (tried === null) return;
-    await calls.hosts.remove.call({ hostId: tried.hostId });
+    await calls.hosts.remove.call({ hostId: tried.hostId, confirmName: tried.name });
     setTried(null);
   };
   const add = async (login: Login) => {

@@ -217,7 +217,7 @@ async function importHosts(
         isNameFree: inFleetAs === null && !byName.has(name),
       });
       const twin = !mayRepeat && machines.has(machineOf(host)) ? await twinOf(client, host) : undefined;
-      if (twin) await client.hosts.remove({ hostId: host.hostId });
+      if (twin) await client.hosts.remove({ hostId: host.hostId, confirmName: host.name });
       else byName.set(name, host);
       machines.add(machineOf(host));
       byLogin.set(loginKey(login), twin ?? host);

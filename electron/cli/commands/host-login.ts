@@ -229,7 +229,7 @@ export async function addAndTrust(client: EngineClient, addition: Addition): Pro
   const { name, given, withKey = again } = addition;
   const added = await withoutTrace(client, addition, () => addHost(client, name, given));
   return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
-    await client.hosts.remove({ hostId: added.hostId });
+    await client.hosts.remove({ hostId: added.hostId, confirmName: name });
     const failed = withHintsToAddAgain(error, withKey);
     throw isNameOnly(given) && added.address === name ? withoutAddress(failed, name) : failed;
   });
@@ -280,7 +280,7 @@ async function withoutTrace(
     const added = await named();
     // Since the caller looked, another command may have added a host of that name and reached it.
     if (isNameFree && added?.facts) return;
-    if (added !== undefined) await client.hosts.remove({ hostId: added.hostId });
+    if (added !== undefined) await client.hosts.remove({ hostId: added.hostId, confirmName: name });
   };
   const stopListening = onFirstInterrupt(() => void forget().finally(stopListening).finally(endAsInterrupted));
   try {
@@ -296,7 +296,7 @@ async function addHost(client: EngineClient, name: string, given: LoginOptions):
   const wanted = await newHost(client, name, given);
   const view = await client.hosts.add(wanted);
   if (hasOwnNetwork(wanted) && !hasOwnNetwork(view)) {
-    await client.hosts.remove({ hostId: view.hostId });
+    await client.hosts.remove({ hostId: view.hostId, confirmName: name });
     throw engineTooOld();
   }
   return secret === null ? view : await client.hosts.provideSecret({ hostId: view.hostId, secret });

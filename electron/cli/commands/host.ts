@@ -139,8 +139,19 @@ on which you run the command is never rebooted.`,
       );
       if (given.gone && !isUsed)
         await agree(given, { what: `Files that are still on ${name} will never be cleaned up.`, names: [name] });
-      await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : name });
-      printResult(given, {}, () => `${given.host} was removed from the fleet. Nothing was changed on the host.`);
+      // An earlier engine has no preview.
+      const found = given.gone || isUsed ? null : await client.hosts.previewRemoval({ hostId }).catch(() => null);
+      const { unlisted = [], warnings = [] } = found ?? {};
+      if (unlisted.length > 0) {
+        const what = `${warnings.join(' ')} Do not take the host down before its nodes are removed from their clusters.`;
+        await agree(given, { way: 'hostWithNodes', what, names: [name] });
+      }
+      const isChecked = !isUsed && (given.gone || found !== null);
+      await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isChecked ? name : null });
+      printResult(given, { ...found }, () => [
+        `${given.host} was removed from the fleet. Nothing was changed on the host.`,
+        warnings,
+      ]);
     },
   }),
 ];

@@ -1,6 +1,7 @@
 import { useState } from 'react';
+import type { HostRemovalPreview } from '../../../../electron/contract/host-removal.ts';
 import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { ChangeDialog, type Previewing } from '../../../actions/change-dialog.tsx';
 import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
 import { fleet } from '../../../live/fleet.ts';
 import { goTo } from '../../../route/router.ts';
@@ -55,6 +56,7 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       testId="host-remove-run"
       confirm={isGone && { name: host.name, that: "Synod's files will remain on the host" }}
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
+      {...(carried.length === 0 && { preview: removalPreview(host) })}
       run={(order, { confirmName }) =>
         calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))
       }
@@ -88,6 +90,15 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       </div>
     </ChangeDialog>
   );
+}
+
+function removalPreview({ name }: HostView): Previewing<{ hostId: string }, HostRemovalPreview> {
+  return {
+    ask: calls.hosts.previewRemoval.call,
+    busy: 'Asking the host for its nodes…',
+    render: ({ warnings }) => <Sentences items={warnings} tone="warning" />,
+    terms: ({ unlisted }) => ({ confirm: unlisted.length > 0 && { name, that: 'the host keeps its nodes' } }),
+  };
 }
 
 /** A node that its cluster still uses. It can be replaced, if there is another host, or removed. */

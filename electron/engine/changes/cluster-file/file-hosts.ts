@@ -108,7 +108,7 @@ export async function addHosts(parts: FileReader, wanted: readonly FileHost[]): 
       if (state === 'hostKeyUnknown' || state === 'authFailed') waiting.push(view);
       else if (failure !== null) throw new FailureError(stored === null ? ofNewHost(entry, failure) : failure);
     } catch (error) {
-      if (stored === null) await calls.hosts.remove({ hostId });
+      if (stored === null) await calls.hosts.remove({ hostId, confirmName: hosts.get(hostId).name });
       throw error;
     }
   }

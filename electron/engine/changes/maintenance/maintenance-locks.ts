@@ -13,6 +13,7 @@ import {
   type TurnWish,
 } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -23,10 +24,13 @@ import type { FleetStore } from '../../state/store/store.ts';
 import { askForLock } from '../runner/ask-for-lock.ts';
 import { conflictOf } from '../runner/conflicts.ts';
 import { awaitReports } from '../runner/follow.ts';
+import { adoptionOf, type HostNodes, type UnlistedNode } from './host-nodes.ts';
+import { unlistedLock } from './unlisted-node.ts';
 
 export interface LockParts {
   readonly store: FleetStore;
   readonly nodes: NodePort;
+  readonly agents: Pick<Agents, 'visit'>;
   readonly operations: Pick<Operations, 'running'>;
   /** Throws while another console changes the cluster. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
@@ -55,12 +59,22 @@ const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, next
 export class MaintenanceLocks {
   readonly #parts: LockParts;
   readonly #members: readonly StoredMember[];
-  /** The cluster that has refused last. */
-  #refusedBy: string | undefined;
+  readonly #unlisted: readonly UnlistedNode[];
+  readonly #down = new Set<UnlistedNode>();
+  /** The name of the cluster that has refused last, or its node if the store does not have that. */
+  #refusedBy: string | UnlistedNode | undefined;
 
-  constructor(parts: LockParts, members: readonly StoredMember[]) {
+  constructor(parts: LockParts, { members, unlisted }: Pick<HostNodes, 'members' | 'unlisted'>) {
     this.#parts = parts;
     this.#members = members;
+    this.#unlisted = unlisted;
+  }
+
+  /** A sentence for each node whose lock could be neither taken nor released. */
+  get remarks(): string[] {
+    return [...this.#down].map(
+      ({ title }) => `${title} is not running, so the maintenance lock of its cluster was left as it is.`,
+    );
   }
 
   /** Returns false if the host was in maintenance already. Throws FailureError. */
@@ -78,7 +92,16 @@ export class MaintenanceLocks {
   }
 
   async #insist(attempt: (locks: NodeTurn[]) => Promise<TurnResult>, { waitMs, signal, report }: Waiting) {
-    const locks = this.#members.map((member) => this.#lockOf(member));
+    const { agents, nodes } = this.#parts;
+    const locks = [
+      ...this.#members.map((member) => this.#noting(this.#lockOf(member), nodes.status(member.clusterId).cluster.name)),
+      ...this.#unlisted.map((node) =>
+        this.#noting(
+          unlistedLock(agents, node, () => this.#down.add(node)),
+          node,
+        ),
+      ),
+    ];
     const result = await keepTrying(() => attempt(locks), {
       waitMs,
       nowMs: this.#parts.nodes.clock,
@@ -89,12 +112,28 @@ export class MaintenanceLocks {
     });
     if (result.kind === 'done') return result.isChanged;
     const [kind, nextStep] = failures[result.kind];
+    const by = this.#refusedBy;
+    if (typeof by !== 'object')
+      throw new FailureError({
+        kind,
+        message: result.reason,
+        nextStep,
+        remedies: [{ kind: 'showStatus', cluster: by }],
+      });
     throw new FailureError({
       kind,
-      message: result.reason,
-      nextStep,
-      remedies: [{ kind: 'showStatus', cluster: this.#refusedBy }],
+      message: `${by.host} has ${by.title}, which this console does not list there. ${result.reason}`,
+      nextStep: `Adopt the cluster to see its nodes. ${nextStep}`,
+      remedies: [adoptionOf(by)],
     });
+  }
+
+  #noting(lock: NodeTurn, by: string | UnlistedNode): NodeTurn {
+    const noted = (result: TurnResult) => {
+      if (result.kind !== 'done') this.#refusedBy = by;
+      return result;
+    };
+    return { take: (wish) => lock.take(wish).then(noted), release: (...how) => lock.release(...how).then(noted) };
   }
 
   /** So that a status right after the operation agrees with it. */
@@ -108,25 +147,15 @@ export class MaintenanceLocks {
   }
 
   #lockOf(member: StoredMember): NodeTurn {
-    const { agents, status } = this.#parts.nodes;
+    const { agents } = this.#parts.nodes;
     const about = { forNodeId: member.nodeId, timeoutMs: TURN_CALL_MS } as const;
-    const noted = (result: TurnResult) => {
-      if (result.kind !== 'done') this.#refusedBy = status(member.clusterId).cluster.name;
-      return result;
-    };
     return {
       take: async (request) =>
-        noted(
-          (await this.#obstacleIn(member.clusterId)) ??
-            (await this.#ask(member, ({ hostId, nodeId }) =>
-              agents.call(hostId, 'takeTurn', { nodeId, ...about, ...request }),
-            )),
-        ),
-      release: async (isForced, turnId) =>
-        noted(
-          await this.#ask(member, ({ hostId, nodeId }) =>
-            agents.call(hostId, 'releaseTurn', { nodeId, ...about, isForced, turnId }),
-          ),
+        (await this.#obstacleIn(member.clusterId)) ??
+        this.#ask(member, ({ hostId, nodeId }) => agents.call(hostId, 'takeTurn', { nodeId, ...about, ...request })),
+      release: (isForced, turnId) =>
+        this.#ask(member, ({ hostId, nodeId }) =>
+          agents.call(hostId, 'releaseTurn', { nodeId, ...about, isForced, turnId }),
         ),
     };
   }

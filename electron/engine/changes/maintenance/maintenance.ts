@@ -1,8 +1,8 @@
 /** Puts a host into maintenance, and ends it. A second change of the host could release the lock that the first relies on. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
-import type { StoredMember } from '../../state/store/records.ts';
 import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
+import { type HostNodes, hiddenNodes, nodesOnHost, sayHostNodes } from './host-nodes.ts';
 import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
 
 export type MaintenanceParts = RunnerContext & LockParts & { readonly hosts: Hosts };
@@ -13,25 +13,30 @@ interface Order {
   readonly why: string | null;
 }
 
-interface Facts {
-  readonly host: string;
-  readonly members: readonly StoredMember[];
-}
-
-function observe({ hosts, store }: Looking<MaintenanceParts>, { hostId }: Order): Facts {
-  return { host: hosts.get(hostId).name, members: store.listMembersOnHost(hostId) };
-}
+const observe = (parts: Looking<MaintenanceParts>, { hostId }: Order) => nodesOnHost(parts, hostId);
 
 const onHost = (hostId: string) =>
   ({ cluster: null, lock: 'ignore', touches: { reserves: [hostId], changes: [] } }) as const;
 
-export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts, MaintenanceParts, null> = {
+export const enterMaintenance: Change<Order & { readonly forMs: number }, HostNodes, MaintenanceParts, null> = {
   name: 'enterMaintenance',
   observe,
-  plan({ hostId, forMs, waitMs }, { host, members }) {
-    const about = { kind: 'hostMaintenance', title: `Put ${host} into maintenance`, ...onHost(hostId) } as const;
-    if (members.length === 0)
-      return { ...about, steps: [], outcome: () => `${host} has no node, so it can be taken down at any time.` };
+  plan({ hostId, forMs, waitMs }, found) {
+    const { host, members, unlisted, unasked } = found;
+    const about = {
+      kind: 'hostMaintenance',
+      title: `Put ${host} into maintenance`,
+      ...onHost(hostId),
+      refusals: [hiddenNodes(found) ?? []].flat(),
+      warnings: sayHostNodes(found),
+    } as const;
+    const remarks = [...about.warnings];
+    if (members.length + unlisted.length === 0) {
+      const none = unasked
+        ? `This console knows of no node on ${host}.`
+        : `${host} has no node, so it can be taken down at any time.`;
+      return { ...about, steps: [], outcome: () => [none, ...remarks].join(' ') };
+    }
     const row = { hostId, host, step: 'Enter maintenance' };
     const enter: Step<Work<MaintenanceParts, null>> = {
       title: row.step,
@@ -41,7 +46,9 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts,
       async run({ parts, run }) {
         await run.step(row, async (report) => {
           const waiting = { waitMs, report, signal: run.signal };
-          const isNew = await new MaintenanceLocks(parts, members).take({ forMs, allowsDegraded: true }, waiting);
+          const locks = new MaintenanceLocks(parts, found);
+          const isNew = await locks.take({ forMs, allowsDegraded: true }, waiting);
+          remarks.push(...locks.remarks);
           const detail = isNew ? null : 'the host was already in maintenance; the later deadline applies';
           return { state: 'succeeded', detail };
         });
@@ -49,14 +56,17 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts,
       },
     };
     const outcome = `${host} is in maintenance for ${formatDuration(forMs)}. None of its nodes is a leader, and it can be taken down.`;
-    return { ...about, steps: [enter], outcome: () => outcome };
+    return { ...about, steps: [enter], outcome: () => [outcome, ...remarks].join(' ') };
   },
 };
 
-export const endMaintenance: Change<Order & { readonly isForced: boolean }, Facts, MaintenanceParts, null> = {
+export const endMaintenance: Change<Order & { readonly isForced: boolean }, HostNodes, MaintenanceParts, null> = {
   name: 'endMaintenance',
   observe,
-  plan({ hostId, isForced, waitMs }, { host, members }) {
+  plan({ hostId, isForced, waitMs }, found) {
+    const { host } = found;
+    const warnings = sayHostNodes(found);
+    const remarks = [...warnings];
     const row = { hostId, host, step: 'End maintenance' };
     let wasHeld = false;
     const end: Step<Work<MaintenanceParts, null>> = {
@@ -66,11 +76,9 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Fact
       rows: [row],
       run: ({ parts, run }) =>
         run.step(row, async (report) => {
-          wasHeld = await new MaintenanceLocks(parts, members).release(isForced, {
-            waitMs,
-            report,
-            signal: run.signal,
-          });
+          const locks = new MaintenanceLocks(parts, found);
+          wasHeld = await locks.release(isForced, { waitMs, report, signal: run.signal });
+          remarks.push(...locks.remarks);
           return { state: wasHeld ? 'succeeded' : 'unchanged', detail: null };
         }),
     };
@@ -78,8 +86,9 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Fact
       kind: 'hostMaintenance',
       title: `End the maintenance of ${host}`,
       ...onHost(hostId),
+      warnings,
       steps: [end],
-      outcome: () => (wasHeld ? `${host} is no longer in maintenance.` : `${host} is not in maintenance.`),
+      outcome: () => [`${host} is ${wasHeld ? 'no longer' : 'not'} in maintenance.`, ...remarks].join(' '),
     };
   },
 };

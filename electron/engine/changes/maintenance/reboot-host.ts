@@ -6,11 +6,12 @@ import type { Hosts } from '../../hosts/registry/hosts.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import type { StoredMember } from '../../state/store/records.ts';
 import { follow, memberOf } from '../runner/follow.ts';
+import { adoptionOf, type HostNodes, nodesOnHost, sayHostNodes, type UnlistedNode } from './host-nodes.ts';
 import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
 import type { RebootHost } from './reboot.ts';
 import { rebootOnce, runCommand } from './reboot-scripts.ts';
+import { isUnlistedDown, startUnlisted } from './unlisted-node.ts';
 
 export interface RebootHostParts extends LockParts {
   readonly hosts: Hosts;
@@ -43,6 +44,10 @@ export class SshRebootHost implements RebootHost {
       .some(({ clusterId }) => maintenanceOf(nodes.status(clusterId))?.hostId === this.hostId);
   }
 
+  async remarks(): Promise<string[]> {
+    return sayHostNodes(await nodesOnHost(this.#parts, this.hostId, this.#signal));
+  }
+
   async identify(hostId = this.hostId): Promise<Identity> {
     const { place, facts } = await this.#parts.port.gather(hostId, this.#signal, { again: true });
     return { bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname };
@@ -57,7 +62,8 @@ export class SshRebootHost implements RebootHost {
         nextStep: 'A reboot needs root. Allow sudo, or put the host into maintenance and have it rebooted.',
       });
     });
-    const members = await this.#members();
+    const { members, unlisted } = await this.#nodes();
+    await Promise.all(unlisted.map((node) => this.#refuseDown(node)));
     for (const { clusterId, nodeId, name: node } of members) {
       const status = this.#parts.nodes.status(clusterId);
       const cluster = status.cluster.name;
@@ -78,8 +84,20 @@ export class SshRebootHost implements RebootHost {
     }
   }
 
+  /** After the reboot, nothing would tell it from a node that was running and has to be started. */
+  async #refuseDown(node: UnlistedNode): Promise<void> {
+    if (!(await isUnlistedDown(this.#parts.agents, node))) return;
+    throw new FailureError({
+      kind: 'nodeNotRunning',
+      message: `${node.title} is not running, so Synod would be unable to verify that it works after a reboot of ${this.name}.`,
+      nextStep:
+        'Adopt its cluster, and start or remove the node. Or put the host into maintenance and reboot it manually.',
+      remedies: [adoptionOf(node)],
+    });
+  }
+
   async locks(): Promise<MaintenanceLocks> {
-    return new MaintenanceLocks(this.#parts, await this.#members());
+    return new MaintenanceLocks(this.#parts, await this.#nodes());
   }
 
   async run(command: string, timeoutMs: number): Promise<void> {
@@ -125,7 +143,9 @@ export class SshRebootHost implements RebootHost {
   async startNodes(): Promise<void> {
     const { nodes, agents } = this.#parts;
     const sinceUnixMs = nodes.clock();
-    for (const { clusterId, hostId, nodeId } of await this.#members()) {
+    const { members, unlisted } = await this.#nodes();
+    for (const node of unlisted) await startUnlisted(agents, node).catch(unlessSlow);
+    for (const { clusterId, hostId, nodeId } of members) {
       if (!nodes.status(clusterId).members.some((member) => member.nodeId === nodeId)) continue;
       agents.retryNow(hostId);
       const service = await follow(nodes, { clusterId, timeoutMs: AGENT_WITHIN_MS, signal: this.#signal }, (now) => {
@@ -133,15 +153,12 @@ export class SshRebootHost implements RebootHost {
         return observation && observation.observedAtUnixMs > sinceUnixMs ? observation.service : null;
       });
       if (service?.state !== 'stopped' && service?.state !== 'failed') continue;
-      await agents.call(hostId, 'start', { nodeId }).catch((error: unknown) => {
-        // A long log takes its time. The wait for the node to catch up decides.
-        if (failureOf(error).kind !== 'timeout') throw error;
-      });
+      await agents.call(hostId, 'start', { nodeId }).catch(unlessSlow);
     }
   }
 
-  /** Includes the nodes of other logins on the same machine. */
-  async #members(): Promise<StoredMember[]> {
+  /** Includes the nodes of other logins on the same machine. Throws FailureError if this host cannot be asked. */
+  async #nodes(): Promise<Pick<HostNodes, 'members' | 'unlisted'>> {
     const { store, hosts } = this.#parts;
     const { facts, place } = hosts.get(this.hostId);
     const hostIds = [this.hostId];
@@ -150,6 +167,22 @@ export class SshRebootHost implements RebootHost {
       const seen = await this.identify(other.hostId).catch(() => null);
       if (seen === null || seen.bootId === place?.bootId) hostIds.push(other.hostId);
     }
-    return hostIds.flatMap((hostId) => store.listMembersOnHost(hostId));
+    const found = await Promise.all(hostIds.map((hostId) => nodesOnHost(this.#parts, hostId, this.#signal)));
+    if (found[0]?.unasked) throw found[0].unasked;
+    const members = found.flatMap((one) => one.members);
+    // All logins see the system place.
+    const unlisted = new Map(
+      found
+        .flatMap((one) => one.unlisted)
+        .toReversed()
+        .map((node) => [node.nodeId, node]),
+    );
+    for (const { nodeId } of members) unlisted.delete(nodeId);
+    return { members, unlisted: [...unlisted.values()] };
   }
+}
+
+/** A long log takes its time. The wait for the node to catch up decides. */
+function unlessSlow(error: unknown): void {
+  if (failureOf(error).kind !== 'timeout') throw error;
 }

@@ -36,6 +36,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
       ...seen,
       hostId: idOf(name),
       name,
+      remarks: async () => [],
       identify: async () => ({ ...seen }),
       check: async () => {
         if (state.fails(`check ${name}`)) throw new Error('check failed');

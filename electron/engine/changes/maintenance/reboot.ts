@@ -16,6 +16,8 @@ export interface RebootHost {
   /** Synod has made it on this computer. */
   readonly isOfLab: boolean;
   readonly isInMaintenance: boolean;
+  /** For a preview: the nodes that this console does not list there, or that the host cannot be asked. */
+  remarks(): Promise<readonly string[]>;
   identify(): Promise<Identity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
   check(): Promise<void>;
@@ -39,8 +41,10 @@ export interface RebootParts extends RunnerContext {
 /** The next patch day must not skip the hosts that a failed run has done. */
 const CONTINUED_WITHIN_MS = 86_400_000;
 
+/** A run asks each host within its steps. */
+type Order = RebootRequest & { readonly isPreview?: true };
 type Progress = NonNullable<UnfinishedChange['progress']>;
-type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'>;
+type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'> & { readonly remarks: readonly string[] };
 type RebootStep = Step<Work<RebootParts, null>>;
 
 /** What a step on a host works with. */
@@ -49,13 +53,16 @@ interface OnHost extends Waiting {
   readonly host: RebootHost;
 }
 
-export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
+export const reboot: Change<Order, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
   name: 'reboot',
-  observe: (parts, order) => ({
-    hosts: [...new Set(order.hostIds)].map((hostId) => {
-      const { name, isInMaintenance } = parts.hostOf(hostId);
-      return { hostId, name, isInMaintenance };
-    }),
+  observe: async (parts, order) => ({
+    hosts: await Promise.all(
+      [...new Set(order.hostIds)].map(async (hostId) => {
+        const host = parts.hostOf(hostId);
+        const remarks = order.isPreview ? await host.remarks() : [];
+        return { hostId, name: host.name, isInMaintenance: host.isInMaintenance, remarks };
+      }),
+    ),
     before: progressOf(parts, order),
   }),
   plan(order, { hosts, before }) {
@@ -71,6 +78,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
       cluster: null,
       lock: 'ignore',
       touches: { reserves: order.hostIds, changes: ['nodes'] },
+      warnings: left.flatMap(({ remarks }) => remarks),
       resume: { key: keyOf(order), progress },
       steps: [
         ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),

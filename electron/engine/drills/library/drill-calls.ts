@@ -16,7 +16,7 @@ export function drillHandlers({ store }: HostContext, drills: Drills) {
     delete: os.delete.handler(({ input }) => deleteDrill(store, input.name)),
     findCommands: os.findCommands.handler(() => drills.findCommands().then(() => null)),
     grammar: os.grammar.handler(() => drillGrammar),
-    check: os.check.handler(({ input }) => drills.check(input)),
+    check: os.check.handler(({ input }) => drills.preview(input)),
     run: os.run.handler(({ input }) => drills.run(input)),
     simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
     live: os.live.handler(({ input }) => drills.live(input.operationId)),

@@ -37,7 +37,8 @@ import { ForeignHeals } from '../run/foreign-heals.ts';
 import { OwnFaults } from '../run/own-faults.ts';
 import { runDrill } from '../run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from '../run/running.ts';
-import { previewOf } from './preview.ts';
+import { SharedHosts } from '../run/shared-hosts.ts';
+import { possibleCommands, previewOf } from './preview.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
 import { DRILL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
@@ -77,7 +78,18 @@ export class Drills {
     setTimeout(() => this.#closed.abort(), PARTING_MS).unref();
   }
 
-  check(given: GivenDrill): DrillPreview {
+  /** Also asks the hosts that the drill's commands may take down. */
+  async preview(given: GivenDrill): Promise<DrillPreview> {
+    const { clusterId } = given;
+    const preview = this.#check(given);
+    const setting = { status: this.#options.nodes.status(clusterId), hosts: this.#options.store.listHosts() };
+    const moves = possibleCommands(this.#parse({ ...given, latencies: preview.latencies }), setting);
+    const hostIds = moves.flatMap(({ move }) => move.stops.map(({ hostId }) => hostId));
+    const shared = await new SharedHosts(this.#options, clusterId).warnings(hostIds);
+    return { ...preview, warnings: [...preview.warnings, ...shared] };
+  }
+
+  #check(given: GivenDrill): DrillPreview {
     const { clusterId, seed, latencies = this.#measure(clusterId) } = given;
     const { nodes, store, operations } = this.#options;
     const preview = previewOf(this.#parse({ ...given, latencies }), {
@@ -114,7 +126,7 @@ export class Drills {
     const { operations, audit, store, refuseWhileHeld } = this.#options;
     const { clusterId } = order;
     const nodes = await this.#probedNodes(clusterId);
-    const preview = this.check(order);
+    const preview = this.#check(order);
     refuseUnlessAllowed(preview, order, store.cluster(clusterId).name);
     const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId, changes: [] } as const;
     const operation = operations.begin(spec, async (run) => {
@@ -183,6 +195,7 @@ export class Drills {
       foreignHeals,
       doubts: new Doubts(port.faults),
       ownFaults: new OwnFaults({ commands: port.faults.commands, store: port.store }),
+      sharedHosts: new SharedHosts(this.#options, order.clusterId),
       disks: new DiskWatch(
         {
           ...diskReader(this.#options, this.#options.store.cluster(order.clusterId)),

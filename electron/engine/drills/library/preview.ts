@@ -74,23 +74,24 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
 }
 
 /** A role may fall on any node by the time of its step, so this tries each leader and many seeds. */
-function undosAtRisk({ steps }: Drill, { status, hosts }: Setting): string[] {
+export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
   if (!steps.some(({ command }) => command)) return [];
   const drilled = drilledOf(status);
-  const lines = new Set<number>();
-  for (let seed = 0; seed < TRIED_SEEDS; seed++) {
+  return Array.from({ length: TRIED_SEEDS }, (_, seed) => {
     const moves = new Moves(steps, seed, hosts);
     const leader = drilled.nodes[seed % drilled.nodes.length]?.memberSlot ?? null;
-    for (const step of steps) {
+    return steps.flatMap((step) => {
       const move = moves.of(step, { ...drilled, leader });
-      if (
-        typeof move !== 'string' &&
-        move.kind === 'command' &&
-        move.stops.some(({ hostId }) => hostId === move.hostId)
-      )
-        lines.add(step.line);
-    }
-  }
+      return typeof move !== 'string' && move.kind === 'command' ? { line: step.line, move } : [];
+    });
+  }).flat();
+}
+
+function undosAtRisk(drill: Drill, setting: Setting): string[] {
+  const atRisk = possibleCommands(drill, setting).filter(({ move }) =>
+    move.stops.some(({ hostId }) => hostId === move.hostId),
+  );
+  const lines = new Set(atRisk.map(({ line }) => line));
   return [...lines].map(
     (line) =>
       `The command on line ${line} may stop the node on the host that holds its undo. If it cuts that host's power, nothing will turn the host on again. Run the command on a host without a node.`,

@@ -82,6 +82,7 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
   await waitUntil(isHealed, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
+  await running.sharedHosts.release(signal);
   return [...watch.heldFaults.flatMap(notUndone), ...proofs];
 }
 

@@ -122,13 +122,14 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
 }
 
 async function runCommand(running: Running, move: MoveOf<'command'>, signal: AbortSignal): Promise<string> {
-  const { watch, doubts, foreignHeals, ownFaults, disks, order } = running;
+  const { watch, doubts, foreignHeals, ownFaults, sharedHosts, disks, order } = running;
   await Promise.all([doubts.seekProofs(), disks.begin()]);
   if (disks.ended !== null) throw disks.ended;
   const { status } = watch;
   const standIn = standInFor(move);
   if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
     throw refused(NO_QUORUM);
+  await sharedHosts.reserve(move, signal);
   watch.noteLeader();
   foreignHeals.release(move.stops.map(({ nodeId }) => nodeId));
   return ownFaults.begin(move, status, signal);

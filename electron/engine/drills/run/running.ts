@@ -16,6 +16,7 @@ import type { DiskWatch } from './disk-watch.ts';
 import type { Doubts } from './doubts.ts';
 import type { ForeignHeals } from './foreign-heals.ts';
 import type { OwnFaults } from './own-faults.ts';
+import type { SharedHosts } from './shared-hosts.ts';
 
 const LOOK_EVERY_MS = 100;
 
@@ -37,6 +38,7 @@ export interface Running {
   readonly doubts: Doubts;
   readonly foreignHeals: ForeignHeals;
   readonly ownFaults: OwnFaults;
+  readonly sharedHosts: SharedHosts;
   readonly disks: DiskWatch;
 }
 

@@ -126,6 +126,19 @@ export class Agents {
     return session.call(name, params);
   }
 
+  /** Like `call`, for a node that the fleet does not have. Its agent runs only for this work, and reports to nobody. */
+  async visit<T>(target: AgentTarget, work: (agent: Pick<AgentSession, 'call'>) => Promise<T>): Promise<T> {
+    const tried = Promise.withResolvers<void>();
+    const listener = { onSample() {}, onNodeEvents() {}, onState: () => tried.resolve() };
+    const session = new AgentSession({ ...this.#options, target, listener });
+    try {
+      await tried.promise;
+      return await work(session);
+    } finally {
+      await session.close();
+    }
+  }
+
   /** Ends all agents. Nodes keep running. */
   async close(): Promise<void> {
     await Promise.all([...this.#sessions.keys()].map((hostId) => this.detach(hostId)));

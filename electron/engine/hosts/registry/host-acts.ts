@@ -1,5 +1,6 @@
 /** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
 import { isDeepStrictEqual } from 'node:util';
+import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
 import { changedLabels, type LabelsChange, MOST_LABELS, showLabels } from '../../../contract/labels.ts';
 import type { HostAddress, NewHost, Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -11,6 +12,7 @@ export interface HostActsParts extends HostContext {
   readonly conflictOn: (cluster: StoredCluster) => Operation | null;
   /** Forgets the nodes on a host that will never return. */
   readonly forgetNodesOn: (hostId: string, confirmName: string | null) => Promise<void>;
+  readonly previewRemoval: (hostId: string) => Promise<HostRemovalPreview>;
 }
 
 type Way = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
@@ -81,7 +83,22 @@ export async function removeHost(
   const title = isGone ? `Forget host ${host.name}, which is permanently lost` : `Remove host ${host.name}`;
   await audit.act({ kind: 'hostRemove', title, host: host.name }, async () => {
     if (isGone) await forgetNodesOn(hostId, confirmName);
+    else if (confirmName !== host.name) await refuseUnlisted(parts, host);
     await hosts.remove(hostId);
+  });
+}
+
+/** `Hosts.remove` itself refuses a host with a node of the store. */
+async function refuseUnlisted({ store, previewRemoval }: HostActsParts, { hostId, name }: StoredHost): Promise<void> {
+  if (store.listMembersOnHost(hostId).length > 0) return;
+  const { unlisted, warnings } = await previewRemoval(hostId);
+  if (unlisted.length === 0) return;
+  throw new FailureError({
+    kind: 'hostInUse',
+    host: name,
+    message: warnings.join(' '),
+    nextStep: `Adopt the cluster and remove its node first. To remove the host from this console only, type ${name} to confirm.`,
+    remedies: [{ kind: 'adoptCluster', host: name }],
   });
 }
 

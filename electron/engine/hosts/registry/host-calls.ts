@@ -31,6 +31,7 @@ export function hostHandlers(parts: HostActsParts) {
     resolve: os.resolve.handler(({ input }) => hosts.targets.resolve(input.alias)),
     listConfigured: os.listConfigured.handler(async () => (await hosts.targets.listConfigured()).readable),
     listUnreadable: os.listUnreadable.handler(async () => (await hosts.targets.listConfigured()).unreadable),
+    previewRemoval: os.previewRemoval.handler(({ input }) => parts.previewRemoval(input.hostId)),
     remove: os.remove.handler(async ({ input }) => {
       await removeHost(parts, input.hostId, input);
       return { removed: true };

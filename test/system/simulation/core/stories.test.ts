@@ -16,5 +16,7 @@ await import('./stories/restore.ts');
 await import('./stories/rolling.ts');
 await import('./stories/rotation.ts');
 await import('./stories/second-console.ts');
+await import('./stories/host-guards.ts');
+await import('./stories/downgrade.ts');
 await import('./stories/slow.ts');
 await import('./stories/unfinished.ts');

@@ -1,0 +1,111 @@
+/** Which nodes go down with a host. Every guard of a host asks this, because the store only has what this console was told. */
+import { hostPlace, type PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import type { AgentTarget } from '../../hosts/agents/agent-session.ts';
+import { agentTarget } from '../../hosts/agents/agents.ts';
+import { type HostReader, loginFor } from '../../hosts/port/host-port.ts';
+import { hasFolder } from '../../hosts/port/probes.ts';
+import type { Hosts } from '../../hosts/registry/hosts.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { asSentence } from '../../state/failures/pure/wording.ts';
+import type { StoredHost, StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { type FoundNode, findClusters } from '../adoption/found-on-host.ts';
+
+export interface HostNodesParts {
+  readonly store: FleetStore;
+  readonly hosts: Pick<Hosts, 'get'>;
+  readonly port: HostReader;
+}
+
+/** A node that the store does not place on its host: this console has not adopted its cluster, or is behind. */
+export interface UnlistedNode {
+  readonly nodeId: string;
+  /** Such as "node-2 of orders". */
+  readonly title: string;
+  readonly host: string;
+  /** Missing: the node's configuration cannot be read. */
+  readonly cluster: Pick<StoredMember, 'clusterId' | 'name'> | undefined;
+  /** The agent of its own release. null: its files name none. */
+  readonly agent: AgentTarget | null;
+}
+
+export interface HostNodes {
+  readonly host: string;
+  readonly members: readonly StoredMember[];
+  readonly unlisted: readonly UnlistedNode[];
+  /** Why the host could not be asked. null: it has answered. */
+  readonly unasked: FailureError | null;
+  /** The host has nodes in the system place that this console neither knows nor can read. `unasked` says why. */
+  readonly hasHidden: boolean;
+}
+
+/** Asks the host in both places. Throws FailureError `notFound`, and the reason of `signal`. */
+export async function nodesOnHost(
+  { store, hosts, port }: HostNodesParts,
+  hostId: string,
+  signal = new AbortController().signal,
+): Promise<HostNodes> {
+  const host = hosts.get(hostId);
+  const found: UnlistedNode[] = [];
+  let [unasked, hasSystem]: [FailureError | null, boolean] = [null, false];
+  try {
+    const { home } = host.facts ?? (await port.gather(hostId, signal)).facts;
+    const look = async (place: PlaceName) => {
+      const input = { place: hostPlace(place, home), withKeys: false };
+      const { nodes } = await port.read(findClusters, input, { login: loginFor({ place }, host), signal });
+      found.push(...nodes.map((node) => unlistedNode(node, host, place)));
+    };
+    await look('home');
+    hasSystem = await port.read(hasFolder, hostPlace('system').nodesDir, { login: { hostId, asRoot: false }, signal });
+    if (hasSystem) await look('system');
+  } catch (error) {
+    signal.throwIfAborted();
+    unasked = new FailureError(failureOf(error), { cause: error });
+  }
+  const members = store.listMembersOnHost(hostId);
+  const knowsSystem = members.some(({ clusterId }) => store.getCluster(clusterId)?.place === 'system');
+  return {
+    host: host.name,
+    members,
+    unlisted: found.filter((node) => !members.some(({ nodeId }) => nodeId === node.nodeId)),
+    unasked,
+    hasHidden: unasked !== null && hasSystem && !knowsSystem,
+  };
+}
+
+function unlistedNode(node: FoundNode, host: StoredHost, place: PlaceName): UnlistedNode {
+  const { nodeId, config, runtimeVersion, releaseVersion } = node;
+  const name = config && [config.joining, ...config.members].find((one) => one?.nodeId === nodeId)?.name;
+  return {
+    nodeId,
+    title: config ? `${name ?? nodeId} of ${config.clusterName}` : `${nodeId} of an unknown cluster`,
+    host: host.name,
+    cluster: config ? { clusterId: config.clusterId, name: config.clusterName } : undefined,
+    agent: runtimeVersion && releaseVersion ? agentTarget(host, { runtimeVersion, releaseVersion, place }) : null,
+  };
+}
+
+export const titlesOf = (nodes: readonly UnlistedNode[]): string => listed(nodes.map(({ title }) => title));
+
+export function adoptionOf({ host, cluster }: UnlistedNode): Remedy {
+  return { kind: 'adoptCluster', host, cluster: cluster?.name };
+}
+
+/** What the host has beyond the store, or that the store had to answer. Empty: they agree. */
+export function sayHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
+  const memory = (why: FailureError) =>
+    `${host} could not be asked which nodes it has, so this answer is from this console's memory. ${asSentence(why.failure.message)}`;
+  return [
+    ...(unlisted.length > 0 ? [`${host} has ${titlesOf(unlisted)}, which this console does not list there.`] : []),
+    ...(unasked === null ? [] : [memory(unasked)]),
+  ];
+}
+
+/** null: no node is known to be hidden. */
+export function hiddenNodes({ host, unasked, hasHidden }: HostNodes): FailureError | null {
+  if (unasked === null || !hasHidden) return null;
+  const message = `${host} has nodes in the system installation mode, and it is unknown whether their clusters can spare them. ${unasked.failure.message}`;
+  return new FailureError({ ...unasked.failure, message }, { cause: unasked });
+}

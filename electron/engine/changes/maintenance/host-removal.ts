@@ -1,0 +1,20 @@
+/** An operator takes a removed host for an empty one, so nodes that this console does not list there need a confirmation. */
+import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
+import { type HostNodesParts, nodesOnHost, sayHostNodes } from './host-nodes.ts';
+
+export async function previewRemoval(parts: HostNodesParts, hostId: string): Promise<HostRemovalPreview> {
+  const found = await nodesOnHost(parts, hostId);
+  // A second entry for the same machine shows the nodes of the first, which stay in the fleet.
+  const unlisted = found.unlisted.filter(({ nodeId }) => parts.store.getMember(nodeId) === null);
+  return {
+    unlisted: [
+      ...unlisted.map(({ title }) => title),
+      ...(found.hasHidden ? ['nodes in the system installation mode'] : []),
+    ],
+    isFromMemory: found.unasked !== null,
+    warnings: [
+      ...(found.hasHidden ? [`${found.host} has nodes in the system installation mode.`] : []),
+      ...sayHostNodes({ ...found, unlisted }),
+    ],
+  };
+}

@@ -1,0 +1,73 @@
+/** Asks a node that the store does not have, through the agent of its own release. */
+import type { NodeTurn } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
+import { TURN_CALL_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import type { AgentSession } from '../../hosts/agents/agent-session.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { asSentence } from '../../state/failures/pure/wording.ts';
+import { adoptionOf, type UnlistedNode } from './host-nodes.ts';
+
+type Visitor = Pick<Agents, 'visit'>;
+type Agent = Pick<AgentSession, 'call'>;
+
+const UNCHANGED = { kind: 'done', isChanged: false } as const;
+
+async function visit<T>(agents: Visitor, node: UnlistedNode, work: (agent: Agent) => Promise<T>): Promise<T> {
+  if (node.agent !== null) return agents.visit(node.agent, work);
+  throw new FailureError({
+    kind: 'incomplete',
+    host: node.host,
+    message: `${node.title} is not completely installed.`,
+    nextStep: 'Adopt its cluster, and finish or remove the node.',
+    remedies: [adoptionOf(node)],
+  });
+}
+
+async function isDown(agent: Agent, { nodeId }: UnlistedNode): Promise<boolean> {
+  const state = (await agent.call('nodes', {})).nodes.find((one) => one.nodeId === nodeId)?.state;
+  return state === 'stopped' || state === 'failed';
+}
+
+/** Throws FailureError, AgentError. */
+export function isUnlistedDown(agents: Visitor, node: UnlistedNode): Promise<boolean> {
+  return visit(agents, node, (agent) => isDown(agent, node));
+}
+
+/** Does nothing if it runs. Throws FailureError, AgentError. */
+export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void> {
+  return visit(agents, node, async (agent) => {
+    if (await isDown(agent, node)) await agent.call('start', { nodeId: node.nodeId });
+  });
+}
+
+/**
+ * The same lock that the cluster's own console takes. No quorum counts on a node that is down, and no other member can
+ * be asked in its place, so its lock is left as it is, and `onDown` is told.
+ */
+export function unlistedLock(agents: Visitor, node: UnlistedNode, onDown: () => void): NodeTurn {
+  const { nodeId, title, host } = node;
+  const about = { nodeId, forNodeId: nodeId, timeoutMs: TURN_CALL_MS } as const;
+  const ask = (call: (agent: Agent) => Promise<TurnResult>, ifDown: TurnResult, unknown: string) =>
+    visit(agents, node, (agent) =>
+      call(agent).catch(async (error: unknown) => {
+        if (failureOf(error).kind !== 'notRunning' || !(await isDown(agent, node))) throw error;
+        if (ifDown.kind === 'done') onDown();
+        return ifDown;
+      }),
+    ).catch((error: unknown): TurnResult => {
+      const { kind, message } = failureOf(error);
+      return kind === 'badRequest'
+        ? { kind: 'tooOld', reason: `${title} runs a release that does not support maintenance.` }
+        : { kind: 'noAnswer', reason: `It is unknown whether ${unknown}. ${asSentence(message)}` };
+    });
+  return {
+    take: (wish) =>
+      ask((agent) => agent.call('takeTurn', { ...about, ...wish }), UNCHANGED, `${title} is needed for a quorum`),
+    release: (isForced, turnId) =>
+      ask(
+        (agent) => agent.call('releaseTurn', { ...about, isForced, turnId }),
+        isForced ? UNCHANGED : { kind: 'notLevel', reason: `${title} is not running on ${host}.` },
+        `${title} has caught up`,
+      ),
+  };
+}

@@ -1,0 +1,77 @@
+/** A command that stops nodes may take their whole hosts down, and the drill's consent covers no other cluster there. */
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { turnBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
+import {
+  type HostNodes,
+  type HostNodesParts,
+  hiddenNodes,
+  nodesOnHost,
+  sayHostNodes,
+} from '../../changes/maintenance/host-nodes.ts';
+import { type LockParts, MaintenanceLocks, type Waiting } from '../../changes/maintenance/maintenance-locks.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { type MoveOf, RECOVERY_MS } from '../file/moves.ts';
+
+/** The step is tried again by itself. */
+const atOnce = (signal: AbortSignal): Waiting => ({ waitMs: 0, signal, report: { progress() {} } });
+
+export class SharedHosts {
+  readonly #parts: HostNodesParts & LockParts;
+  readonly #clusterId: string;
+  readonly #taken: MaintenanceLocks[] = [];
+
+  constructor(parts: HostNodesParts & LockParts, clusterId: string) {
+    this.#parts = parts;
+    this.#clusterId = clusterId;
+  }
+
+  /** For the preview of a drill whose commands may stop nodes on these hosts. */
+  async warnings(hostIds: readonly string[]): Promise<string[]> {
+    const { store } = this.#parts;
+    return (await this.#othersOn(hostIds)).flatMap((found) => {
+      const others = [
+        ...found.members.map(({ name, clusterId }) => `${name} of ${store.cluster(clusterId).name}`),
+        ...found.unlisted.map(({ title }) => title),
+      ];
+      const shared = `${found.host} also has ${listed(others)}. A command stops a node there only while every other cluster can spare the host.`;
+      return [...(others.length > 0 ? [shared] : []), ...sayHostNodes({ ...found, unlisted: [] })];
+    });
+  }
+
+  /** Takes the maintenance locks of the other clusters, in place of those for the last command. Throws FailureError. */
+  async reserve({ stops, ttlMs }: Pick<MoveOf<'command'>, 'stops' | 'ttlMs'>, signal: AbortSignal): Promise<void> {
+    if (stops.length === 0) return;
+    await this.release(signal);
+    const wish = { forMs: Math.min(ttlMs + RECOVERY_MS, turnBounds.max), allowsDegraded: true };
+    const hostIds = stops.map(({ hostId }) => hostId);
+    for (const found of await this.#othersOn(hostIds, signal)) {
+      const hidden = hiddenNodes(found);
+      if (hidden) throw hidden;
+      const locks = new MaintenanceLocks(this.#parts, found);
+      const isNew = await locks.take(wish, atOnce(signal)).catch((error: unknown) => {
+        signal.throwIfAborted();
+        const failure = failureOf(error);
+        const message = `it may take down ${found.host}, which another cluster cannot spare. ${failure.message}`;
+        throw new FailureError({ ...failure, kind: 'refused', message }, { cause: error });
+      });
+      if (isNew) this.#taken.push(locks);
+    }
+  }
+
+  /** Never throws: a lock that cannot be released expires. */
+  async release(signal: AbortSignal): Promise<void> {
+    await Promise.allSettled(this.#taken.splice(0).map((locks) => locks.release(true, atOnce(signal))));
+  }
+
+  #othersOn(hostIds: readonly string[], signal?: AbortSignal): Promise<HostNodes[]> {
+    const othersOn = async (hostId: string) => {
+      const found = await nodesOnHost(this.#parts, hostId, signal);
+      return {
+        ...found,
+        members: found.members.filter(({ clusterId, isLeaving }) => clusterId !== this.#clusterId && !isLeaving),
+        unlisted: found.unlisted.filter(({ cluster }) => cluster?.clusterId !== this.#clusterId),
+      };
+    };
+    return Promise.all([...new Set(hostIds)].map(othersOn));
+  }
+}
