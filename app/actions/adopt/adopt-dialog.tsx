@@ -59,8 +59,7 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       </p>
       {added.length > 0 && (
         <p>
-          These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen, then
-          adopt the cluster again so that this console can copy their nodes' certificates.
+          These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen.
         </p>
       )}
       {!adopted.hasKey && (

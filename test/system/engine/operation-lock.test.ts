@@ -88,12 +88,10 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     expect(record).not.toBe(before[0]);
     expect(record).toContain(winner?.operationId);
     expect(locks()).toEqual([null, null, null]);
-    for (const one of [first, second]) await adoptAt(one);
   });
 
   it('stays on the hosts when its owner is killed', async () => {
     await consoles.close(first.stateDir);
-    // A kill during "Restart node" can leave a node without its supervisor, and a later restart is then refused.
     await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const owners = locks().map((text) => ownerIn(text ?? ''));
     expect(owners).toEqual(owners.map(() => expect.objectContaining({ title: 'Restart orders' })));
@@ -103,7 +101,6 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
   it('is lost by an owner that slept, which then stops and says so', async () => {
     const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
-      await adoptAt(second);
       const restarted = async () => {
         const { operationId } = await second.client.clusters.restart({ clusterId, why: null });
         await succeeded(second.client, operationId);

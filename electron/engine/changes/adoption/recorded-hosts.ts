@@ -47,8 +47,10 @@ export function movedHost(store: FleetStore, found: readonly FoundOnHost[], memb
   const before = store.getMember(member.nodeId);
   if (before === null || hostOfNode(found, member.nodeId)) return null;
   const host = store.getHost(before.hostId);
-  const isWithNode = member.host.peerAddress === undefined;
-  return (isWithNode ? before.address === member.address : host?.address === member.host.address) ? null : host;
+  if (member.host.peerAddress === undefined) return before.address === member.address ? null : host;
+  // This console may log in at another address than the one on record, so only a change of the record is a move.
+  const recorded = knownRecord(store, before.clusterId)?.nodes?.[member.nodeId]?.address ?? member.host.address;
+  return recorded === member.host.address || host?.address === member.host.address ? null : host;
 }
 
 export function hostOfNode(found: readonly FoundOnHost[], nodeId: string): StoredHost | null {

@@ -296,7 +296,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
   });
 
-  it('takes keys and cluster to a second console, which says who works on it and when it is behind', async () => {
+  it('takes keys and cluster to a second console, which follows the first', async () => {
     const { page } = here;
     await page
       .getByRole('link', { name: /orders\b/ })
@@ -347,13 +347,6 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       .first()
       .click();
     await there.tab('Settings');
-    await there.shown(there.at('shared-card'), /Another console changed orders in the meantime: "Restart orders"/);
-    await there.at('take-over').click();
-    await there.at('adopt-look').click();
-    await there.shown(there.at('adoption'), /changed by another console since/);
-    await there.at('adopt-run').click();
-    await there.shown(there.at('adopted'), /has adopted/);
-    await there.closeDialog();
     // It knows the key of one host of three only: that nobody has done more since is not known.
     await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*on the hosts: "Restart orders"/);
   });

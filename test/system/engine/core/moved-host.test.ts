@@ -172,12 +172,12 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
   });
 
-  it('has its new address at the second console as soon as that takes over what was changed', async () => {
-    expect(await placesOf(second)).not.toEqual(await placesOf(under));
+  it('has its new address at the second console as soon as that reads the record', async () => {
+    await second.client.fleet.get({ follow: null });
+    expect(await placesOf(second)).toEqual(await placesOf(under));
     const { members, differences } = await adopt();
     expect(differences).toEqual([]);
     expect(members.map(({ state }) => state)).toEqual(['seen', 'seen', 'seen']);
-    expect(await placesOf(second)).toEqual(await placesOf(under));
   });
 
   it('is renamed at a console without the key that signs the record, which says that it wrote none', async () => {
