@@ -58,9 +58,7 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
         This console has adopted {adopted.name} (version {adopted.sequence} of its cluster record).
       </p>
       {added.length > 0 && (
-        <p>
-          These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen.
-        </p>
+        <p>These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen.</p>
       )}
       {!adopted.hasKey && (
         <p className="text-dim">

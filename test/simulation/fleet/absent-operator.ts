@@ -1,6 +1,7 @@
 /** An operator who adopts the cluster early and never changes it. Whenever she returns, a new console must agree with hers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
+import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { certificatesIn } from '../../../electron/engine/state/certificates/certificates.ts';
@@ -13,10 +14,12 @@ import type { World } from './world.ts';
 /** Two consoles never look at the same instant, so only a difference that lasts counts. */
 const ATTEMPTS = 5;
 const ATTEMPT_MS = 4000;
+const CHANCES = { exists: 0.5, keepsWatching: 0.25, hasKey: 0.7, returns: 0.4 };
 
 export class AbsentOperator {
   readonly #world: World;
   readonly #checks: Checks;
+  readonly #random: Random;
   readonly #operator: Operator;
   /** Her console stays open, instead of starting anew at each return. */
   readonly #keepsWatching: boolean;
@@ -24,22 +27,32 @@ export class AbsentOperator {
   #authorities = '';
   #returns = 0;
 
-  constructor(world: World, checks: Checks) {
+  static ofSomeSeeds(world: World, checks: Checks): AbsentOperator | null {
+    const random = world.scheduler.stream(6);
+    return random.chance(CHANCES.exists) ? new AbsentOperator(world, checks, random) : null;
+  }
+
+  private constructor(world: World, checks: Checks, random: Random) {
+    this.#random = random;
     this.#world = world;
     this.#checks = checks;
     this.#operator = new Operator('cy', { world, checks });
-    this.#keepsWatching = world.random.chance(0.25);
+    this.#keepsWatching = random.chance(CHANCES.keepsWatching);
   }
 
   async adopt(owner: Operator): Promise<void> {
     await this.#operator.addHosts();
-    if (this.#world.random.chance(0.7)) await shareKey(owner, this.#operator);
+    if (this.#random.chance(CHANCES.hasKey)) await shareKey(owner, this.#operator);
     await this.#adopt(null);
     if (!this.#keepsWatching) this.close();
   }
 
   close(): void {
     this.#operator.close();
+  }
+
+  async mayReturn(): Promise<void> {
+    if (this.#random.chance(CHANCES.returns)) await this.compare();
   }
 
   /** With a host away, the two consoles may rightly know different things. */

@@ -20,9 +20,6 @@ import { CALM_MS, withShortGap } from './write-gap.ts';
 const SETTLE_MS = 4000;
 const MOST_IN_VAIN = 16;
 const MOST_REMEDIES = 32;
-/** The share of seeds with an absent operator, and the chance that she returns after a command. */
-const ABSENT = 0.5;
-const RETURNS = 0.4;
 
 export class Day {
   readonly #world: World;
@@ -42,7 +39,7 @@ export class Day {
     this.#creation = order.create(world.names.slice(0, -1));
     this.#backup = { path: join(world.folder, 'backup'), orderedAtMs: 0 };
     this.#habits = drawHabits(theme, world.random);
-    this.#absent = world.random.chance(ABSENT) ? new AbsentOperator(world, checks) : null;
+    this.#absent = AbsentOperator.ofSomeSeeds(world, checks);
   }
 
   async play(): Promise<void> {
@@ -66,7 +63,7 @@ export class Day {
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
     for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--) {
       if (!this.#checks.hasTwoClusters) await this.#round();
-      if (random.chance(RETURNS)) await this.#absent?.compare();
+      await this.#absent?.mayReturn();
     }
     this.#world.calmDown();
     await this.#mend();

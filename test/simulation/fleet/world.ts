@@ -43,6 +43,8 @@ export class World {
   readonly farSide = { isReachable: true, zone: FAR_ZONE };
   /** These end by themselves at their next write. */
   readonly doomed = new Set<NodeProcess>();
+  /** Decides how scripts and calls fare. It is apart from `random`, so that one more script does not change the whole day. */
+  readonly #wire: Random;
   readonly #disturbances: { readonly atMs: number; readonly hostsAway: number }[] = [];
   /** Each absence has its own object, so that a planned return ends no later one. */
   readonly #away = new Map<string, { readonly how: Absence }>();
@@ -66,6 +68,7 @@ export class World {
     this.story = story;
     this.folder = folder;
     this.random = scheduler.stream(1);
+    this.#wire = scheduler.stream(5);
     this.nodes = new SimulatedNodes({ scheduler, random: scheduler.stream(2) });
     this.hosts = new SimulatedHosts({ scheduler, random: scheduler.stream(3), nodes: this.nodes });
     this.clients = new Clients(this.nodes, CLUSTER);
@@ -236,7 +239,7 @@ export class World {
   }
 
   #fate(): Partial<Fate> | undefined {
-    const { random, scheduler } = this;
+    const [random, scheduler] = [this.#wire, this.scheduler];
     if (scheduler.nowMs < this.#slowUntilMs) return { arrivesAfterMs: this.#slowUntilMs - scheduler.nowMs };
     const { hosts, line } = this.nodes.world.network.slowness;
     if (hosts * line > 1)
@@ -256,7 +259,7 @@ export class World {
 
   /** Shorter than the time that the checks allow for a stop. */
   #agentDelayMs(): number {
-    return this.flakiness > 0 && !this.#isCalm ? this.random.between(1, 300) : 1;
+    return this.flakiness > 0 && !this.#isCalm ? this.#wire.between(1, 300) : 1;
   }
 
   #leave(name: string, how: Absence, forMs: number): void {

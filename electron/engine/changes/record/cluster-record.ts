@@ -194,5 +194,7 @@ export function digestOfDuties(duties: Duties): string {
 
 /** For `KnownRecord.nodes`. */
 export function nodesOf({ members }: ClusterRecord) {
-  return Object.fromEntries(members.map(({ nodeId, host }) => [nodeId, { address: host.address, labels: host.labels }]));
+  return Object.fromEntries(
+    members.map(({ nodeId, host }) => [nodeId, { address: host.address, labels: host.labels }]),
+  );
 }
