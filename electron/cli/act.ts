@@ -28,14 +28,18 @@ const SCRIPTS_MAY = new Set<Action['kind']>([
 export async function act(
   client: EngineClient,
   action: Action,
-  given: Consent & { readonly shown?: Consequence['consent'] },
+  given: Consent & { readonly shown?: Consequence['consent']; readonly why?: string | undefined },
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   checkRefusals(consequence);
   noteSteps(given, stepsIn(consequence));
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
-  const { operationId } = await client.actions.run({ ...action, consent: given.shown ?? consequence.consent });
+  const { operationId } = await client.actions.run({
+    ...action,
+    why: given.why,
+    consent: given.shown ?? consequence.consent,
+  });
   return follow(client, operationId);
 }
 

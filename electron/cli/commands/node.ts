@@ -7,7 +7,7 @@ import { printResult } from '../context.ts';
 import { findNode } from '../find.ts';
 import { printOutcome } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, wholeNumber, yesOption } from '../options.ts';
+import { clusterOption, wholeNumber, whyOption, yesOption } from '../options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -23,7 +23,7 @@ export const nodeCommands = [
   ...verbs.map(({ word, kind, what }) =>
     command(`node ${word} <node>`, {
       about: what,
-      options,
+      options: { ...options, ...whyOption },
       async run(given, client) {
         const cluster = await observedCluster(client, given.cluster);
         const { nodeId } = findNode(cluster, given.node);

@@ -30,6 +30,7 @@ import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../../elect
 import { MAX_ENTRIES, MAX_HOSTS } from '../../../electron/engine/hosts/inventory/inventory.ts';
 import { MAX_VALUE_CHARACTERS } from '../../../electron/engine/hosts/inventory/login.ts';
 import { MAX_INCLUDE_DEPTH } from '../../../electron/engine/hosts/ssh/config/config-files.ts';
+import { MAX_LOG_BYTES } from '../../../electron/engine/state/audit/pure/cluster-log.ts';
 import { MAX_VALUES } from '../../../electron/engine/state/yaml/written.ts';
 import { MAX_NESTING } from '../../../electron/engine/state/yaml/yaml-tree.ts';
 
@@ -58,6 +59,7 @@ function rangeOf(setting: 'maxTxnOps' | 'maxRequestBytes' | 'maxConnections'): (
 
 it.for([
   ['names', 'the path of a data directory', folderSchema.maxLength],
+  ['audit log', "a cluster's log", MAX_LOG_BYTES],
   ['hosts', 'labels', MOST_LABELS],
   ['hosts', '`Include`', MAX_INCLUDE_DEPTH],
   ['inventories', 'hosts', MAX_HOSTS],

@@ -88,11 +88,12 @@ export class AuditCopies {
       onState: ignore,
       onNodeEvents: ignore,
     });
-    audit.sendWith((clusterId) => {
+    const send = (clusterId: string) => {
       const sent = this.#exchange(clusterId, 'write', () => true).finally(() => this.#sending.delete(sent));
       this.#sending.add(sent);
       return sent;
-    });
+    };
+    audit.connect({ send, read: (clusterId) => this.read(clusterId) });
     const keepAlive = () => void audit.keepAlive().catch((err: unknown) => log.warn({ err }, 'audit log not renewed'));
     const timer = setInterval(keepAlive, KEEP_ALIVE_MS).unref();
     return () => {

@@ -85,6 +85,11 @@ describe('what leaves the computer', () => {
     expect(clean({ actions, keyNames: true }).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);
   });
 
+  it("omits the outcome of another console's entry, which may name unknown machines, and keeps its label", () => {
+    const actions = [{ outcome: 'db9 did not answer', isOfOtherConsole: true, signature: 'unsigned' } as AuditEntry];
+    expect(clean({ actions }).actions).toMatchObject([{ outcome: null, signature: 'unsigned' }]);
+  });
+
   it.for(['keyDelete', 'keyRestore', 'keysImportFile', 'keysUndo', 'leaseRevoke'])('has no key of a %s', (kind) => {
     const actions = [{ kind, title: 'config/db', outcome: 'config/db', why: 'config/db' } as AuditEntry];
     expect(JSON.stringify(clean({ actions }).actions)).not.toContain('config/db');

@@ -25,7 +25,10 @@ export async function gatherFacts(
   const { store, ledger, incidents, dates } = parts;
   const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
   const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
-  const recorded = await readRecordings(parts, { ...wider, ...reading });
+  const [recorded] = await Promise.all([
+    readRecordings(parts, { ...wider, ...reading }),
+    parts.audit.refresh(clusterId),
+  ]);
   const nodes = recorded.map((node) => ({
     ...node,
     present: presentState(parts, node),

@@ -36,6 +36,7 @@ export function incidentHandlers(parts: IncidentCallParts) {
     removeNote: os.removeNote.handler(({ input }) => removeNote(store, input.noteId)),
     happenings: os.happenings.handler(async ({ input }) => {
       await Promise.race([gaps.fill(input.clusterId, input), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
+      await parts.audit.refresh(input.clusterId);
       return happeningsIn(parts, input);
     }),
     journal: os.journal.handler(({ input }) => {

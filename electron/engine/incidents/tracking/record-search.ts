@@ -71,7 +71,7 @@ export class RecordSearch {
         gap.fromUnixMs - overlapMs < createdAtUnixMs + SETUP_MS ? createdAtUnixMs : gap.fromUnixMs - overlapMs,
       toUnixMs: Math.min(gap.toUnixMs + overlapMs, clock() - RECORDER_LAG_MS),
     };
-    const surveys = await surveyRecords(this.#parts, clusterId, period);
+    const [surveys] = await Promise.all([surveyRecords(this.#parts, clusterId, period), audit.refresh(clusterId)]);
     signal.throwIfAborted();
     for (const { nodeId, problem } of surveys) if (problem !== null) this.#problems.set(nodeId, problem);
     const deadlines = audit.logs.operations(clusterId).flatMap((one) => deadlinesOf(one.kind, endOf(one, clock())));

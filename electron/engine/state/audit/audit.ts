@@ -14,7 +14,7 @@ import type { FleetStore } from '../store/store.ts';
 import { ClusterLogs } from './cluster-logs.ts';
 import { CommandLog } from './command-log.ts';
 import type { KeptEntry } from './pure/shared-entry.ts';
-import { type Send, Sharing } from './sharing.ts';
+import { type Exchange, Sharing } from './sharing.ts';
 import { loginHere } from './this-console.ts';
 
 const AUDIT = 'audit';
@@ -34,6 +34,7 @@ export interface Act {
 export class Audit {
   readonly logs: ClusterLogs;
   readonly #sharing: Sharing;
+  #read: Exchange = async () => {};
   readonly #store: FleetStore;
   readonly #clock: () => number;
   /** Reasons for running operations, by operation id. */
@@ -121,9 +122,15 @@ export class Audit {
     });
   }
 
-  /** From now on, the entries of changes are sent to the hosts of their clusters. */
-  sendWith(send: Send): void {
+  /** From now on, the logs of clusters are exchanged with their hosts. */
+  connect({ send, read }: { send: Exchange; read: Exchange }): void {
     this.#sharing.send = send;
+    this.#read = read;
+  }
+
+  /** Takes the entries that other consoles have written since a host last reported. */
+  refresh(clusterId: string): Promise<void> {
+    return this.#read(clusterId);
   }
 
   /**

@@ -20,7 +20,7 @@ let beforeEnd: (operation: Operation) => Promise<void>;
 
 function startEngine(): void {
   audit = new Audit({ store, clock: () => nowUnixMs });
-  audit.sendWith(async () => void sent++);
+  audit.connect({ send: async () => void sent++, read: async () => {} });
   audit.follow({
     onChange: (listener: typeof onChange) => (onChange = listener),
     beforeEnd: (record: typeof beforeEnd) => (beforeEnd = record),

@@ -6,8 +6,8 @@ import type { FleetStore } from '../store/store.ts';
 import type { ClusterLogs } from './cluster-logs.ts';
 import { ACTIVE_FOR_MS, type Progress, sharedOperationOf, sharedPartOf } from './pure/shared-entry.ts';
 
-/** Writes a cluster's log to its hosts. Returns within seconds, and never throws. */
-export type Send = (clusterId: string) => Promise<void>;
+/** Writes a cluster's log to its hosts, or reads it there. Returns within seconds, and never throws. */
+export type Exchange = (clusterId: string) => Promise<void>;
 
 interface SharingParts {
   readonly store: FleetStore;
@@ -28,7 +28,7 @@ const STOPPED = 'stoppedNodes';
 const MAX_IMPORTED = 1000;
 
 export class Sharing {
-  send: Send = async () => {};
+  send: Exchange = async () => {};
   readonly #parts: SharingParts;
   /** Keyed by operation id. `shared`: what the logs have of it, to skip the many changes that they do not show. */
   readonly #running = new Map<string, Progress & { readonly shared: string }>();

@@ -40,9 +40,10 @@ describe('the audit log of a cluster', () => {
     const { nodeId } = await ann.nodeOn(3);
     await ann.done(ann.calls.actions.run({ kind: 'nodeStop', clusterId, nodeId, why: 'new disk' }));
     const stoppedBy = { who: 'operator@console', why: 'new disk', signature: 'signed' };
+    // The samples alone make it read the log.
+    await sleep(2000);
+    expect(bob.fleet.clusterViews()[0]?.nodes[2]).toMatchObject({ stoppedBy });
     expect(await othersAt(bob)).toEqual([CREATED, 'nodeStop succeeded signed']);
-    await bob.view(({ nodes }) => nodes.some((node) => node.stoppedBy !== undefined));
-    expect(await bob.nodeOn(3)).toMatchObject({ stoppedBy });
     await bob.done(bob.act('nodeStart', 3));
     expect(await othersAt(ann)).toEqual(['nodeStart succeeded unsigned']);
   });
