@@ -1,3 +1,4 @@
+import { sayAuthor } from '../../../electron/contract/authors.ts';
 import type { Happenings } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import type { EventLevel } from '../../ui/event-icon.tsx';
@@ -28,7 +29,8 @@ export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs
         text,
       }),
     ),
-    ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, who, title, why }): Happening => {
+    ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, title, why, ...author }): Happening => {
+      const who = sayAuthor(author);
       return { key, atUnixMs, level: 'action', subject: title, text: `by ${who}${why === null ? '' : `: ${why}`}` };
     }),
     ...notes.map(

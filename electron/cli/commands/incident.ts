@@ -1,4 +1,5 @@
 /** What went wrong, and why. */
+import { sayAuthor } from '../../contract/authors.ts';
 import type { Explanation } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import {
@@ -208,9 +209,7 @@ function symptomLines(symptom: Symptom): string[] {
 function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'actions' | 'notes'>): string[] {
   return [
     ...events.map(({ atUnixMs, subject, text }) => [atUnixMs, `${subject} ${text}`] as const),
-    ...actions.map(
-      ({ startedAtUnixMs, who, title, result }) => [startedAtUnixMs, `${who}: ${title} (${result})`] as const,
-    ),
+    ...actions.map((one) => [one.startedAtUnixMs, `${sayAuthor(one)}: ${one.title} (${one.result})`] as const),
     ...notes.map(({ atUnixMs, noteId, who, text }) => [atUnixMs, `note ${noteId} by ${who}: ${text}`] as const),
   ]
     .sort(([a], [b]) => a - b)
