@@ -192,7 +192,8 @@ export class AuditCopies {
       patience.addEventListener('abort', markOverdue);
       await port.connect(call.login);
       const { home } = hosts.get(hostId).facts ?? (await port.gather(hostId)).facts;
-      for (let attempt = 0; attempt < MAX_ATTEMPTS && (how === 'read' || !patience.aborted); attempt++) {
+      for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+        if (how === 'write' && patience.aborted) return;
         const copy = this.#copies(cluster.clusterId).nodes[nodeId] ?? EMPTY;
         const at = { place: placeOf(cluster, home), nodeId, known: copy.state };
         const change = how === 'write' ? this.#changeFor(cluster.clusterId, copy) : null;
