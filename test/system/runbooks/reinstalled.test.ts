@@ -165,7 +165,6 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
     it('a host is reinstalled, and /home is kept', async () => {
       await reinstall([lab.host(2)], `${logOut('ops')}; ${NEW_IDENTITY}`);
       await lab.host(2).root('loginctl enable-linger ops');
-      await follow('Reinstall the nodes');
       await expectWhole();
     });
 

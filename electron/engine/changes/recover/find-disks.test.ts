@@ -13,9 +13,30 @@ it.for([
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
     const read = async (script: unknown) => (script === hasFolder ? exists : { paths: [], isWritable: true });
-    const parts = { hosts: { get: () => ({ ...host, facts: { home: '/home/ops' } }) }, port: { connect() {}, read } };
+    const facts = { home: '/home/ops' };
+    const port = { connect() {}, read, gather: async () => ({ facts }) };
+    const parts = { hosts: { get: () => ({ ...host, facts }) }, port };
     const search = { cluster, signal: new AbortController().signal, withSetAside: false } as Search;
     const found = await findNode(parts as unknown as ClusterContext, { ...member, dataFolder }, search);
     expect(found.trouble?.kind).toBe(trouble);
   },
 );
+
+it('finds the data in a home folder that has moved since the console last asked', async () => {
+  const { member, host } = nodes[0]!;
+  let facts = { home: '/home/ops' };
+  const withoutRuntime = { owner: { clusterId: member.clusterId, nodeId: member.nodeId } };
+  const port = {
+    connect() {},
+    gather: async () => ({ facts: (facts = { home: '/srv/ops' }) }),
+    read: async (_: unknown, { dataDir = '' }) => ({
+      paths: dataDir.startsWith('/srv/') ? [dataDir] : [],
+      withoutRuntime,
+    }),
+  };
+  const parts = { hosts: { get: () => ({ ...host, facts }) }, port } as unknown as ClusterContext;
+  const search = { cluster, signal: new AbortController().signal, withSetAside: false } as Search;
+  expect((await findNode(parts, { ...member, dataFolder: null }, search)).unread).toEqual({
+    generationId: member.clusterId,
+  });
+});

@@ -53,6 +53,11 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
       const { user } = on.host;
       return unreadable(`${user} cannot enter ${closed}. ${sayGiveBack(user, [closed]).slice(0, -1)}`);
     }
+    if (paths.length === 0 && place.name === 'home' && !search.isRepeated) {
+      // The home folder may have moved since this console last asked for it.
+      const { facts } = await parts.port.gather(member.hostId, signal, { again: true });
+      if (facts.home !== (on.host.facts ?? facts).home) return findNode(parts, member, { ...search, isRepeated: true });
+    }
     const { dataFolder } = member;
     if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
       return unreadable(`there is no directory ${dataFolder}: mount its disk, or create the directory`);

@@ -107,7 +107,7 @@ export function beginningSteps(
     ...startGeneration({
       setAside: 'Set the current data aside on the hosts. Nothing is deleted.',
       start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
-      serve: `The revision increases by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${facts.plan.isComplete ? 'Lease TTLs restart.' : LEASES_END}`,
+      serve: `The revision increases by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers resynchronize. ${sayLeases(facts)}`,
     }),
     ...lastSteps(generationOf(cluster)),
   ]);
@@ -119,6 +119,12 @@ export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: re
   const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, on the hosts where this has not been done yet.`;
   const { steps, rollout } = workOn(members, [...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)]);
   return { steps, outcome: () => outcomeOf(rollout(), '') };
+}
+
+function sayLeases({ plan, nodes }: RecoveryFacts): string {
+  if (plan.isComplete) return 'Lease TTLs restart.';
+  const doubt = nodes.some(({ unread }) => unread) ? 'If the disks form a quorum, lease TTLs restart. Otherwise: ' : '';
+  return `${doubt}${LEASES_END}`;
 }
 
 function namesOf(nodes: readonly FoundNode[]): string {

@@ -22,6 +22,7 @@ function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHo
   const folders = { place: place.name, old: dataDir, new: dataDirOn(`${top}/disk`, nodeId), config: paths.config };
   const move = (action: MoveAction) =>
     session.run(moveFolder, { folders: { ...folders, isBegun: true }, action, fence }, {});
+  const ofNode = { owner: 'synod', group: 'synod', mode: 0o700 };
   const remotePath = seedPath(place, nodeId);
   const seed = { localPath: `${top}/seed`, sha256: sha256('seed\n'), bytes: 5, mode: 0o600, asNode: true };
   return {
@@ -30,8 +31,8 @@ function stepsOn({ top, place, paths, dataDir, fence, session, shell }: SystemHo
     noteLoss: () => session.run(stopGeneration, { ...at, steps: [], votedIn: { number: 1, startedAtUnixMs: 5 } }, {}),
     setAside: () => apply({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 }),
     deleteSetAside: () => session.run(removeSetAside, { place: place.name, dataDir, fence }, {}),
-    makeFolder: () =>
-      apply({ phase, kind: 'folder', path: dataDir, access: { owner: 'synod', group: 'synod', mode: 0o700 } }),
+    makeFolder: () => apply({ phase, kind: 'folder', path: dataDir, access: ofNode }),
+    handOverFiles: () => apply({ phase, kind: 'folder', path: paths.stateDir, access: ofNode, withFiles: true }),
     remove: () => apply({ phase, kind: 'noTree', path: paths.stateDir }),
     copy: () => move({ kind: 'copy' }),
     undoMove: () => move({ kind: 'undo', isChosen: true }),
@@ -100,6 +101,16 @@ describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outs
     expect(await host.shell('ls marks')).toBe(`${program}\n`);
   });
 });
+
+it.skipIf(!canMakeHost)(
+  'hands over the files of an earlier user, but follows no link (needs root: unshare)',
+  async () => {
+    const host = await systemHost();
+    await host.shell(`chown -R 64999:64999 $state $outside; ln $outside/file $data/hard; ${linkAt('$data/soft')}`);
+    await expectOutsideKept(host, 'handOverFiles', DONE);
+    expect(await host.shell('cd $state; find . ! -user synod ! -type l')).toBe('./data/hard\n');
+  },
+);
 
 describe.skipIf(!canMakeHost)('steps as the node’s user (needs root: unshare)', () => {
   const moved = `disk/synod/${nodeId}`;
