@@ -3,7 +3,7 @@
  * session of its own, and does not end with this agent: the agent dies with its SSH session, nodes do not.
  */
 
-import { closeSync } from 'node:fs';
+import { closeSync, existsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
@@ -87,11 +87,24 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
       'its supervisor is gone, so it would not be restarted automatically; "start" creates a new supervisor';
     return { ...absent, state: 'running', pid: node.pid, reason, isUnsupervised: true };
   }
+  const misplaced = whyMisplaced(folder);
+  if (misplaced !== null) return { ...absent, state: 'failed', reason: misplaced, exitReason: 'badConfig' };
   const supervisor = await readRecord(folder.nodeDir, 'supervisor');
   // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
   if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
   const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was restarted';
   return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
+}
+
+/** The paths in the launch file are absolute. null: the runtime is there, or the file cannot be read. */
+function whyMisplaced({ nodeDir }: SupervisedFolder): string | null {
+  let runtime: string;
+  try {
+    ({ runtime } = readLaunch(nodeDir));
+  } catch {
+    return null;
+  }
+  return existsSync(runtime) ? null : `its runtime is not at ${runtime}; the home directory may have been moved`;
 }
 
 /** The node was left down or keeps crashing, so waiting for it is pointless. */
@@ -162,6 +175,13 @@ async function superviseOrphan(folder: SupervisedFolder): Promise<void> {
 
 /** Returns a function that says why the supervisor could not be started, or null while no failure is known. */
 async function startSupervisor(folder: SupervisedFolder): Promise<() => string | null> {
+  const misplaced = whyMisplaced(folder);
+  if (misplaced !== null)
+    throw new CallFailedError({
+      kind: 'failed',
+      exitReason: 'badConfig',
+      message: `node ${folder.nodeId} did not start: ${misplaced}`,
+    });
   return (await startUserUnit(folder)) ? () => null : spawnSupervisor(folder);
 }
 
