@@ -184,7 +184,7 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
 
     it('a home directory is moved', async () => {
       await lab.host(3).root(`${logOut('ops')}; usermod -d /srv/ops -m ops; loginctl enable-linger ops`);
-      await synod('cluster status orders');
+      expect(await synod('cluster status orders')).toContain('synod cluster apply orders');
       expect(await synod('node start node-3', 1)).toContain('synod cluster apply orders');
       await synod('cluster apply orders --yes');
       await expectWhole();

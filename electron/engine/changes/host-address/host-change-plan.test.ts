@@ -71,6 +71,16 @@ it.for([
   expect(behindOf(factsOf(cluster), cluster)?.waits).toBe(waits);
 });
 
+it('changes a key file while no other host can be reached, and leaves nothing to do', () => {
+  const cluster = carried(3, { away: ['db2', 'db3'] });
+  const { before } = factsOf(cluster);
+  const changing = (more: object) => factsOf(cluster, { moves: false, wanted: { ...before, ...more } });
+  expect(behindOf(changing({ auth: { kind: 'key', path: '/new' } }), cluster)).toEqual({ waits: true, why: null });
+  expect(judgeHostChange(changing({ port: 2222 })).warnings).toEqual([
+    expect.stringContaining('cannot be updated yet'),
+  ]);
+});
+
 it('changes only the login without the key, and leaves the record', () => {
   const cluster = carried(3, { hasKey: false });
   const facts = factsOf(cluster, { moves: false });

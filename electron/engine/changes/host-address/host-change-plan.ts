@@ -1,4 +1,5 @@
 /** Judges a change of a host: what refuses it, which clusters follow, and what the operator must know. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -56,7 +57,8 @@ export interface HostChangeFacts extends Move {
 interface Behind {
   /** true: the cluster is not changed now. false: only hosts that do not answer are left out. */
   readonly waits: boolean;
-  readonly why: Advice;
+  /** null: there is nothing for it to do later either. */
+  readonly why: Advice | null;
 }
 
 export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview, 'runs'> {
@@ -130,7 +132,8 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
 }
 
 /** null: the cluster follows completely. */
-export function behindOf({ before, moves }: Move, { cluster, status, hasKey, away }: CarriedCluster): Behind | null {
+export function behindOf(facts: HostChangeFacts, { cluster, status, hasKey, away }: CarriedCluster): Behind | null {
+  const { before, wanted, moves } = facts;
   const { name } = cluster;
   // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
   const unfinished = reseedInTheWay(status);
@@ -141,11 +144,17 @@ export function behindOf({ before, moves }: Move, { cluster, status, hasKey, awa
   }
   if (away.length === 0) return null;
   const waits = !isMajority(status.members.length - away.length, status.members.length);
+  if (!moves && !otherHomeIn(facts)?.hasNodes) {
+    if (!waits) return null;
+    // The record names no key file. A key file that was moved locks this console out of all hosts at once.
+    if (isDeepStrictEqual({ ...wanted, auth: before.auth }, before)) return { waits, why: null };
+  }
   const they = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;
-  const what =
+  const ifMoved =
     away.length === 1
       ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
       : 'If they have moved, change their addresses too. Otherwise bring them back and apply the plan';
+  const what = moves ? ifMoved : 'Change the login or restore the connection there too, then apply the plan';
   const who = waits ? `The nodes of ${name} cannot be updated yet` : `Not all nodes of ${name} can be updated yet`;
   return { waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) };
 }

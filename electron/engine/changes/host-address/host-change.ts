@@ -235,9 +235,9 @@ function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): voi
   if (isPending && cluster.lifecycle === 'provisioned') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
 }
 
-/** Asks the cluster's other hosts, if its nodes are to follow now. */
+/** Asks the cluster's other hosts, if it can follow now. */
 async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: Move): Promise<string[]> {
-  if (!move.moves || unfinishedGeneration(cluster) !== null) return [];
+  if (unfinishedGeneration(cluster) !== null) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
   await allHosts(others, async ({ hostId }) => {
@@ -338,7 +338,7 @@ async function beginFollowing(
     one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
   const now = await Promise.all(facts.clusters.map(askAgain));
   run.signal.throwIfAborted();
-  const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind.why : null));
+  const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind : null));
   const begin = ({ cluster }: CarriedCluster) =>
     beginChange(parts, followHost, {
       order: followOrder(facts, cluster),
@@ -347,6 +347,6 @@ async function beginFollowing(
     });
   return {
     operations: await Promise.all(now.filter((_, at) => waits[at] === null).map(begin)),
-    waiting: waits.flatMap((why) => why ?? []),
+    waiting: waits.flatMap((behind) => behind?.why ?? []),
   };
 }
