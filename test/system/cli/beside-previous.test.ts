@@ -53,7 +53,7 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
 
   test('is followed by this one', { timeout: 120_000 }, async () => {
     await previous('alert silence orders --for 20d');
-    expect(await today('alert list orders')).toMatch(/silenced/i);
+    expect(await today('--json alert list orders')).toContain('untilUnixMs');
   });
 
   test('is refused after a change by this one, until it adopts the cluster again', { timeout: 300_000 }, async () => {
@@ -61,7 +61,7 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
     await today('cluster apply orders --yes');
     expect(await previous('cluster restart orders --yes', { code: 1 })).toContain('Another console changed orders');
     await previous('cluster adopt --host host-1 --yes');
-    expect(await previous('alert list orders')).not.toMatch(/silenced/i);
+    expect(await previous('--json alert list orders')).not.toContain('untilUnixMs');
     await previous('status orders --exit-code');
   });
 
@@ -69,7 +69,7 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
     await previous('node stop node-1 --yes');
     await previous('node start node-1');
     await previous('alert silence orders --for 1h');
-    expect(await today('alert list orders')).toMatch(/silenced/i);
+    expect(await today('--json alert list orders')).toContain('untilUnixMs');
     await today('cluster plan orders');
     expect(await today('kv get kept')).toContain('yes');
   });
