@@ -84,8 +84,7 @@ function findScript(place: HostPlace, withKeys: boolean): string {
   const folder = place.clusterRecord('c').replace(/\/[^/]*$/, '');
   const links = place.node('n-example').versionLinks.dir.replace(/n-example$/, '');
   const files = [...certificateFiles, ...(withKeys ? keyFiles : [])];
-  return `synod_main() {
-LC_ALL=C; export LC_ALL
+  return `LC_ALL=C; export LC_ALL
 exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
 ! command -v flock >/dev/null 2>&1 || flock -s -w 20 9
 text() { # key, name, path
@@ -105,15 +104,11 @@ for dir in ${shellQuote(place.nodesDir)}/n-????????; do
   done
   for name in ${files.join(' ')}; do text "tls/$name" "$node" "$dir/tls/$name"; done
 done
-printf 'end\\n'
-}
-synod_main
 `;
 }
 
 function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
-  if (!lines.some(([key]) => key === 'end')) throw new RangeError('the output of the host is incomplete');
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const texts = (key: string) => new Map(of(key).map(([, name = '', value = '']) => [name, decoded(value)]));
   const launches = texts('launch');

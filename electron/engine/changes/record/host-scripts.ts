@@ -1,8 +1,6 @@
 /**
  * Shell scripts that read and write a cluster's lock and record on a host. Each compares and changes them in one
- * step, while it holds the same lock (flock) as scripts that execute a plan. So two consoles take turns. The scripts
- * are sent through standard input, as one function that is called in the last line. So they do nothing if they arrive
- * incomplete.
+ * step, while it holds the same lock (flock) as scripts that execute a plan. So two consoles take turns.
  */
 
 import type { HostPlace } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -95,8 +93,7 @@ folder ${shellQuote(folder)} 0700`;
 }
 
 function script({ place, clusterId, holder, token }: RecordPlace, body: string): string {
-  return `synod_main() {
-set -eu
+  return `set -eu
 umask 077
 LC_ALL=C; export LC_ALL
 pending=
@@ -110,8 +107,6 @@ holder=${shellQuote(holder)}
 token=${shellQuote(token)}
 ${functions}
 ${body}
-}
-synod_main
 `;
 }
 

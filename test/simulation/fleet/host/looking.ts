@@ -156,5 +156,5 @@ export const clusters = exclusive(findClusters, ({ files }, input) => {
         .flatMap((name) => line(`tls/${name}`, nodeId, `${tlsDir}/${name}`)),
     ];
   });
-  return findClusters.read([...records, ...nodes, 'end'].join('\n'), input);
+  return findClusters.read([...records, ...nodes].join('\n'), input);
 });
