@@ -97,7 +97,14 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],
   adoptCluster: ({ host, cluster, authority }) => [
     'To adopt the cluster',
-    ['cluster', 'adopt', '--host', host, ...option('--cluster', cluster), ...option('--authority', authority)],
+    [
+      'cluster',
+      'adopt',
+      '--host',
+      host,
+      ...option('--cluster', cluster === NO_CLUSTER ? undefined : cluster),
+      ...option('--authority', authority),
+    ],
   ],
   exportKeys: ({ cluster }) => [
     'To export the CA key on the other console',
