@@ -35,11 +35,11 @@ describe('a node that the console does not list', () => {
     await ann.done(enter(ann, 2));
   });
 
-  story('has caught up when a reboot ends, and writes go on', async (ann, stage) => {
+  story('is in maintenance during a reboot, and writes go on', async (ann, stage) => {
     const bob = await stage.newConsole();
     const { bootId } = stage.host(3);
     await stage.underLoad(async () => {
-      await bob.done(reboot(bob, 3));
+      await Promise.all([bob.done(reboot(bob, 3)), ann.view(({ maintenance }) => maintenance !== undefined)]);
       expect(stage.nodes.running()).toHaveLength(3);
     });
     expect(stage.host(3).bootId).not.toBe(bootId);
