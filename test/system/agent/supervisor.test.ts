@@ -159,7 +159,7 @@ it('says so when the runtime is not there, and reads the launch file anew at eac
   const launchPath = join(home.nodeDir(nodeId), nodeLayout.launch);
   const launch = readFileSync(launchPath, 'utf8');
   writeFileSync(launchPath, JSON.stringify({ runtime: '/nowhere/node', release: '/nowhere/synod-node.cjs' }));
-  expect((await agent.refusal('start', { nodeId })).message).toMatch(/\/nowhere\/node ENOENT/);
+  expect((await agent.refusal('start', { nodeId })).message).toMatch(/its runtime is not at \/nowhere\/node/);
   writeFileSync(launchPath, launch);
   await agent.call('start', { nodeId });
 });
