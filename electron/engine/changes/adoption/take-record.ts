@@ -6,7 +6,7 @@ import { dropRevokedFiles } from '../../state/certificates/client-files.ts';
 import { dutiesOf, keepSecrets } from '../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { keepKnownRecord, knownRecord, watchKnownRecords } from '../../state/store/known-records.ts';
-import { withOwnSettings } from '../../state/store/pending-settings.ts';
+import { withOwnSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';

@@ -12,7 +12,7 @@ import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.t
 import { hasUnrecordedMembers, sayUnmanaged } from '../../monitoring/status/unmanaged.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
-import { reconfigured } from '../../state/store/pending-settings.ts';
+import { reconfigured } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
 import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';

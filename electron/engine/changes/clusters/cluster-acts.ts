@@ -4,7 +4,7 @@ import { changedSettings, describeSettings } from '../../../contract/settings.ts
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { objections } from '../../state/failures/pure/advice.ts';
-import { reconfigured } from '../../state/store/pending-settings.ts';
+import { reconfigured } from '../../state/store/pure/pending-settings.ts';
 import { endpointOf, type StoredCluster } from '../../state/store/records.ts';
 import { unsignableNames } from '../install/cluster/planned-cas.ts';
 import type { ClusterContext } from '../install/host/context.ts';

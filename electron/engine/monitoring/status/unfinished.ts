@@ -10,7 +10,7 @@ import {
   unfinishedKeys,
 } from '../../state/certificates/pure/keys-state.ts';
 import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { saySettingsConflict } from '../../state/store/pending-settings.ts';
+import { saySettingsConflict } from '../../state/store/pure/pending-settings.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { type ClusterStatus, hostOf, isServing } from './cluster-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';

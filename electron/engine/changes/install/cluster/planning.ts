@@ -20,7 +20,7 @@ import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
-import { saySettingsConflict } from '../../../state/store/pending-settings.ts';
+import { saySettingsConflict } from '../../../state/store/pure/pending-settings.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Advice, joined, objections, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
 import { newId } from '../../../state/store/ids.ts';

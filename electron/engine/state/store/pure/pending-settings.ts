@@ -1,9 +1,8 @@
 /** A cluster's timeouts and settings between `configure` and the apply that sends them to the nodes. Pure. */
-import { isDeepStrictEqual } from 'node:util';
-import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type Configured, changedNames, sayConfigured, valuesOf } from '../../../contract/settings.ts';
-import type { StoredCluster } from './records.ts';
+import { clusterSettingsSchema } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type Configured, changedNames, sayConfigured, valuesOf } from '../../../../contract/settings.ts';
+import type { StoredCluster } from '../records.ts';
 
 type Applied = NonNullable<StoredCluster['lastApplied']>;
 type WithSettings = Configured & Pick<StoredCluster, 'lastApplied' | 'pendingSettings'>;
@@ -20,7 +19,7 @@ function notesOf({ lastApplied, pendingSettings }: WithSettings) {
 /** A change that was taken back is not pending. A value that the operator saves again is no conflict any more. */
 export function reconfigured(cluster: StoredCluster, wanted: Applied): StoredCluster {
   const { lastApplied = configuredOf(cluster) } = cluster;
-  if (isDeepStrictEqual(wanted, lastApplied))
+  if (changedNames(lastApplied, wanted).length === 0)
     return { ...cluster, ...wanted, lastApplied: undefined, pendingSettings: undefined };
   const changed: readonly string[] = changedNames(cluster, wanted);
   const { shared, conflicts } = notesOf(cluster);
