@@ -30,11 +30,16 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
 
 /** The cluster as its hosts have it on record, without waiting for observations of its nodes. */
 export async function storedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
-  const { clusterId, name } = findCluster(await client.fleet.get(), nameOrId);
-  const fleet = await client.fleet.get({ follow: clusterId });
-  if (fleet.fromMemory?.includes(clusterId))
+  const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
+  return findCluster(await followedFleet(client, clusterId), clusterId);
+}
+
+/** The fleet after this cluster's hosts were asked for a newer record. null: those of all clusters. */
+export async function followedFleet(client: ReadingClient, follow: string | null): Promise<FleetSnapshot> {
+  const { fromMemory = [], ...fleet } = await client.fleet.get({ follow });
+  for (const { name } of fleet.clusters.filter(({ clusterId }) => fromMemory.includes(clusterId)))
     note(`No host of ${name} has answered, so its configuration is from this console's memory.`);
-  return findCluster(fleet, clusterId);
+  return fleet;
 }
 
 export function findNode({ name, nodes }: ClusterView, nameOrId: string): NodeView {

@@ -5,7 +5,7 @@ import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import { note } from './context.ts';
-import { findCluster } from './find.ts';
+import { findCluster, followedFleet } from './find.ts';
 import { hintsFor } from './hints.ts';
 import { labelled } from './lines.ts';
 import type { ReadingClient } from './reading-client.ts';
@@ -109,13 +109,18 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
   ]);
 }
 
+type MissingIn = (fleet: FleetSnapshot) => readonly HostView[];
+
 /** `follow`: the cluster whose record is read first. null: all. */
-async function whenHeard(
-  client: ReadingClient,
-  follow: string | null,
-  missingIn: (fleet: FleetSnapshot) => readonly HostView[],
-): Promise<FleetSnapshot> {
-  let latest: FleetSnapshot = await client.fleet.get({ follow });
+async function whenHeard(client: ReadingClient, follow: string | null, missingIn: MissingIn): Promise<FleetSnapshot> {
+  const { fromMemory = [], ...first } = await client.fleet.get({ follow });
+  const heard = await waitForHosts(client, first, missingIn);
+  // Slow hosts have answered by now.
+  return fromMemory.length === 0 ? heard : followedFleet(client, follow);
+}
+
+async function waitForHosts(client: ReadingClient, first: FleetSnapshot, missingIn: MissingIn): Promise<FleetSnapshot> {
+  let latest = first;
   const names = (): string =>
     missingIn(latest)
       .map(({ name }) => name)

@@ -6,12 +6,12 @@ export const hostRemovalSchema = z.object({
   hostId: hostIdSchema,
   /** The host will never answer again: forget it, and with it the nodes that their clusters have removed. */
   isGone: z.boolean().default(false),
-  /** Must repeat the host's name if `isGone`, or if the host has nodes that this console does not list there. */
+  /** Must repeat the host's name if `isGone`, or if the host has nodes that this console does not know about. */
   confirmName: z.string().nullable().default(null),
 });
 
 export const hostRemovalPreviewSchema = z.object({
-  /** Nodes that the host has, and this console does not list there: "node-2 of orders". */
+  /** Nodes that the host has, and this console does not know about: "node-2 of orders". */
   unlisted: z.array(z.string()),
   /** The host could not be asked. */
   isFromMemory: z.boolean(),

@@ -142,16 +142,21 @@ export function composeControl(outside: Outside) {
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };
   const following = followingCalls(store, follower);
+  const {
+    remove,
+    previewRemoval: previewOfRemoval,
+    ...ofLogins
+  } = hostHandlers({
+    ...shared,
+    conflictOn: (cluster) => conflictOf(operations, { cluster }),
+    forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
+    previewRemoval: (hostId) => previewRemoval(shared, hostId),
+  });
   const handlers = {
     fleet: fleetHandlers({ fleet, store, follower }),
     hosts: {
-      ...hostHandlers({
-        ...shared,
-        conflictOn: (cluster) => conflictOf(operations, { cluster }),
-        forgetNodesOn: (hostId, confirmName) => forgetNodesOn(forgetting, { hostId, confirmName }),
-        previewRemoval: (hostId) => previewRemoval(shared, hostId),
-      }),
-      ...following.router(hostChangeHandlers(changing)),
+      ...ofLogins,
+      ...following.router({ remove, previewRemoval: previewOfRemoval, ...hostChangeHandlers(changing) }),
     },
     ...following.router({
       maintenance: maintenanceHandlers(shared),

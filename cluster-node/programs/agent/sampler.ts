@@ -56,8 +56,8 @@ export class Sampler {
   );
   #folders: FoundFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
-  /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
   readonly #auditSizes = new Map<string, () => Promise<number | undefined>>();
+  /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
   readonly #states = new Map<string, (found: FoundFolder) => Promise<Kept>>();
 
   constructor(options: SamplerOptions) {

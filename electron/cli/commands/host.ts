@@ -130,7 +130,7 @@ on which you run the command is never rebooted.`,
       ...consentOptions('host'),
     },
     async run(given, client) {
-      const fleet = await client.fleet.get();
+      const fleet = await client.fleet.get({ follow: null });
       const { hostId, name } = findHost(fleet, given.host);
       refuseOtherName(given, name);
       // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.

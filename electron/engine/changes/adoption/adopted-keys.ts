@@ -2,11 +2,13 @@
 import { X509Certificate } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { attempt } from '../../state/basics/attempt.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { loadPair } from '../../state/certificates/key-files.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
+import { type ClusterRecord, digestOfDuties } from '../record/cluster-record.ts';
 import type { FoundNode } from './found-on-host.ts';
 
 /** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: unless this console has issued later ones. */
@@ -59,4 +61,15 @@ export function newestDuties(nodes: readonly FoundNode[]): DutiesFile | null {
   return (
     nodes.flatMap(({ duties }) => duties ?? []).toSorted((a, b) => b.duties.revision - a.duties.revision)[0] ?? null
   );
+}
+
+/** The duties that the record names. A record of 0.5.0 names none, and then a majority of the members must agree. */
+export function trustedDuties({ members, progress }: ClusterRecord, nodes: readonly FoundNode[]): DutiesFile | null {
+  const byDigest = Map.groupBy(
+    nodes.flatMap(({ duties }) => duties ?? []),
+    digestOfDuties,
+  );
+  const memberCount = members.filter(({ isLeaving }) => !isLeaving).length;
+  const agreed = [...byDigest.values()].find(({ length }) => isMajority(length, memberCount));
+  return (byDigest.get(progress?.duties ?? '') ?? agreed)?.[0] ?? null;
 }

@@ -36,7 +36,7 @@ export async function adopt(parts: ApplyContext, request: AdoptionRequest & { di
       message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was adopted.`,
       nextStep: 'Search again, and confirm the current record.',
     });
-  await takeRecord(parts, search);
+  await takeRecord(parts, search, { isAdoption: true });
   return (await look(parts, request, { withKeys: false })).view;
 }
 

@@ -159,11 +159,17 @@ export class Follower {
       followed.behind = await this.#take(cluster, followed.readings);
     } catch (error) {
       const failure = failureOf(error);
-      followed.behind = failure.kind === 'behind' ? failure : null;
-      if (followed.behind) return;
-      followed.dueAtUnixMs = Math.min(followed.dueAtUnixMs, clock() + (failure.kind === 'busy' ? 0 : RETRY_MS));
+      if (failure.kind === 'behind') return void (followed.behind = failure);
       log.info({ cluster: cluster.name, failure: failure.message }, 'record not taken yet');
+      followed.dueAtUnixMs = Math.min(followed.dueAtUnixMs, clock() + (failure.kind === 'busy' ? 0 : RETRY_MS));
+      const seen = failure.kind === 'busy' ? null : await this.#whyBehind(cluster, followed.readings).catch(() => null);
+      const message = `This console is behind: it cannot take the changes of another console to ${cluster.name}. ${failure.message}`;
+      followed.behind = seen?.kind === 'behind' ? { ...failure, kind: 'behind', message } : seen;
     }
+  }
+
+  async #whyBehind({ clusterId }: StoredCluster, readings: HostReadings): Promise<Failure | null> {
+    return whyBehind(readings.seen(), await judgingOf(this.#parts, this.#parts.store.cluster(clusterId)));
   }
 
   /** Returns why this console may not change the cluster. null: it may. */
@@ -186,7 +192,7 @@ export class Follower {
       if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;
     }
     // An invalid record remains in the way. For a valid one that was not taken, the next change asks the hosts again.
-    const left = whyBehind(readings.seen(), await judgingOf(this.#parts, store.cluster(cluster.clusterId)));
+    const left = await this.#whyBehind(cluster, readings);
     return left?.kind === 'behind' ? null : left;
   }
 }

@@ -10,9 +10,9 @@ import { withOwnSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { type ClusterRecord, digestOfDuties, nodesOf } from '../record/cluster-record.ts';
+import { type ClusterRecord, nodesOf } from '../record/cluster-record.ts';
 import { conflictOf } from '../runner/conflicts.ts';
-import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
+import { keepAuthorities, keepNodeKeys, newestDuties, trustedDuties } from './adopted-keys.ts';
 import type { FoundNode } from './found-on-host.ts';
 import { hostsFor } from './recorded-hosts.ts';
 import type { Search } from './search.ts';
@@ -42,9 +42,13 @@ function busy(title: string): FailureError {
 /**
  * The cluster and the record's number change in one transaction, after the files. An operation that begins before that
  * finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so the hosts' files may
- * still change. Throws FailureError `busy`.
+ * still change. `isAdoption`: the operator has asked for this, so one host's word counts. Throws FailureError `busy`.
  */
-export async function takeRecord(parts: ApplyContext, search: Search, { isChanging = false } = {}): Promise<void> {
+export async function takeRecord(
+  parts: ApplyContext,
+  search: Search,
+  { isChanging = false, isAdoption = false },
+): Promise<void> {
   const { store } = parts;
   const { signed, rivals } = search.newest;
   const { record, digest } = signed;
@@ -64,14 +68,24 @@ export async function takeRecord(parts: ApplyContext, search: Search, { isChangi
   const unread = [...hostIds].flatMap(([nodeId, hostId]) =>
     isChanging || !search.answered.includes(hostId) ? nodeId : [],
   );
-  await withDuties(parts, search, (duties) => {
-    refuseWhileBusy(parts, record.cluster);
-    if (hasChanged(clusterId)) throw busy('Another reading of the record');
-    store.transaction(() => {
-      keepCluster(store, record, { hostIds, duties });
-      keepKnownRecord(store, clusterId, { sequence: record.sequence, digest, rivals, nodes: nodesOf(record), unread });
-    });
-  });
+  await withDuties(
+    parts,
+    { record, theirs: trustedDuties(record, nodes) ?? (isAdoption ? newestDuties(nodes) : null) },
+    (duties) => {
+      refuseWhileBusy(parts, record.cluster);
+      if (hasChanged(clusterId)) throw busy('Another reading of the record');
+      store.transaction(() => {
+        keepCluster(store, record, { hostIds, duties });
+        keepKnownRecord(store, clusterId, {
+          sequence: record.sequence,
+          digest,
+          rivals,
+          nodes: nodesOf(record),
+          unread,
+        });
+      });
+    },
+  );
   for (const { hostId } of before) if (store.listMembersOnHost(hostId).length === 0) void parts.agents.detach(hostId);
   attachAgents(parts, clusterId, isChanging);
 }
@@ -88,7 +102,7 @@ export async function takeUnreadFiles(parts: ApplyContext, search: Search): Prom
     const member = store.getMember(nodeId);
     return member !== null && !search.answered.includes(member.hostId);
   };
-  await withDuties(parts, search, (duties) => {
+  await withDuties(parts, { record, theirs: trustedDuties(record, nodesIn(search)) }, (duties) => {
     refuseWhileBusy(parts, record.cluster);
     const known = knownRecord(store, clusterId);
     if (known?.digest !== digest) throw busy('Another reading of the record');
@@ -106,15 +120,13 @@ function nodesIn({ found, newest }: Search): FoundNode[] {
     .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
 }
 
-/**
- * Takes the duties that the record names. If no host has them yet, takes the newest. Duties that were stored here but
- * have reached no node stay, unless a change as late as theirs has.
- */
-async function withDuties(parts: ApplyContext, search: Search, commit: (duties: StoredCluster['duties']) => void) {
-  const { cluster, progress } = search.newest.signed.record;
-  const nodes = nodesIn(search);
-  const isNamed = (file: DutiesFile | null | undefined) => file && digestOfDuties(file.duties) === progress?.duties;
-  const theirs = nodes.map(({ duties }) => duties).find(isNamed) ?? newestDuties(nodes);
+/** Duties that were stored here but have reached no node stay, unless a change as late as theirs has. */
+async function withDuties(
+  parts: ApplyContext,
+  { record, theirs }: { record: ClusterRecord; theirs: DutiesFile | null },
+  commit: (duties: StoredCluster['duties']) => void,
+) {
+  const { cluster } = record;
   const { dir } = parts.keysOf(cluster.clusterId);
   const stored = parts.store.getCluster(cluster.clusterId);
   // The hosts' copy replaces damaged secrets.

@@ -158,7 +158,7 @@ function linesOf(agreed: PlanRecord | null): ApplyLines {
   return {
     install: ifPending(['create', 'update', 'remove'], 'update the files on all hosts in parallel'),
     start: [
-      ...ifPending(['start'], 'start the nodes that need a start'),
+      ...ifPending(['start'], 'start the nodes that are not running, and missing supervisors'),
       ...ifPending(['restart'], 'restart the nodes that need a restart, one at a time, with the leader last'),
     ],
   };

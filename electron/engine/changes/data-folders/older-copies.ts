@@ -2,9 +2,11 @@
  * Keeps an apply from installing a node around an older copy of its data. Running peers refuse such a node. But two
  * copies of the same age would accept each other, and could form a quorum without the node that knows better.
  */
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { objections } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, objections } from '../../state/failures/pure/advice.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
 import { membersIn } from '../install/cluster/emptied.ts';
 import type { Rollout, RolloutStep } from '../install/cluster/rollout.ts';
@@ -34,11 +36,28 @@ export const refuseOlderCopies: RolloutStep = {
     const forgetful = new Set(disks.flatMap((disk) => (hasForgotten(disk, disks) ? disk.memberSlot : [])));
     const members = membersIn(rollout);
     const outdated = members.filter(({ memberSlot, holds }) => !holds?.config && forgetful.has(memberSlot));
-    if (outdated.length === 0) return;
-    const { failure } = refusedBy(objections([sayOutdated(rollout.cluster.name, outdated, members)], []));
+    const refusal =
+      outdated.length > 0 ? sayOutdated(rollout.cluster.name, outdated, members) : sayUnread(rollout, disks);
+    if (refusal === null) return;
+    const { failure } = refusedBy(objections([refusal], []));
     throw new FailureError({ ...failure, nextStep: 'No node was installed, and no data was changed.' });
   },
 };
+
+/** null: every disk was read, or the reinstalled nodes need a node that knows their disks to form a quorum. */
+function sayUnread(rollout: Rollout, disks: readonly Disk[]): Advice | null {
+  const { cluster, hosts, away } = rollout;
+  const isUnread = ({ desired }: HostApply) =>
+    !disks.some(({ memberSlot }) => memberSlot === desired.member.memberSlot);
+  const unread = [...withData(rollout), ...away].filter(isUnread).map(({ desired }) => desired.host.name);
+  const reinstalled = withData(rollout).filter(isReinstalled);
+  if (unread.length === 0 || !isMajority(reinstalled.length, hosts.length + away.length)) return null;
+  return advice(
+    `The data on ${listed(unread)} cannot be read, so it is unknown whether the reinstalled hosts have the latest writes. Make that data readable and apply the plan again. If it is lost, recover the cluster.`,
+    { kind: 'checkHosts', hosts: unread },
+    { kind: 'recoverCluster', cluster: cluster.name },
+  );
+}
 
 function withData({ hosts, cluster }: Rollout): HostApply[] {
   return hosts.filter(({ looked }) => looked.holds.generationId === generationIdOf(cluster));

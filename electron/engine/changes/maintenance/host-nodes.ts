@@ -98,7 +98,7 @@ export function sayHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
   const memory = (why: FailureError) =>
     `${host} could not be asked which nodes it has, so this answer is from this console's memory. ${asSentence(why.failure.message)}`;
   return [
-    ...(unlisted.length > 0 ? [`${host} has ${titlesOf(unlisted)}, which this console does not list there.`] : []),
+    ...(unlisted.length > 0 ? [`${host} has ${titlesOf(unlisted)}, which this console does not know about.`] : []),
     ...(unasked === null ? [] : [memory(unasked)]),
   ];
 }

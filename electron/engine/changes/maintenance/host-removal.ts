@@ -1,4 +1,4 @@
-/** An operator takes a removed host for an empty one, so nodes that this console does not list there need a confirmation. */
+/** An operator takes a removed host for an empty one, so nodes that this console does not know about need a confirmation. */
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
 import { type HostNodesParts, nodesOnHost, sayHostNodes } from './host-nodes.ts';
 

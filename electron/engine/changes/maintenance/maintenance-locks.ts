@@ -122,7 +122,7 @@ export class MaintenanceLocks {
       });
     throw new FailureError({
       kind,
-      message: `${by.host} has ${by.title}, which this console does not list there. ${result.reason}`,
+      message: `${by.host} has ${by.title}, which this console does not know about. ${result.reason}`,
       nextStep: `Adopt the cluster to see its nodes. ${nextStep}`,
       remedies: [adoptionOf(by)],
     });

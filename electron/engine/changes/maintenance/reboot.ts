@@ -16,7 +16,7 @@ export interface RebootHost {
   /** Synod has made it on this computer. */
   readonly isOfLab: boolean;
   readonly isInMaintenance: boolean;
-  /** For a preview: the nodes that this console does not list there, or that the host cannot be asked. */
+  /** For a preview: the nodes that this console does not know about, or that the host cannot be asked. */
   remarks(): Promise<readonly string[]>;
   identify(): Promise<Identity>;
   /** Throws unless Synod has root there and can bring the nodes back. */

@@ -9,6 +9,7 @@ import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import { withSharedSettings } from '../../state/store/pure/pending-settings.ts';
 import { generationOf } from '../../state/store/records.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
@@ -220,15 +221,23 @@ export class Claim implements Lock {
     const cluster = store.getCluster(clusterId);
     const members = this.#hosts();
     if (pair === null || cluster === null || members.length === 0) return 0;
+    const at = result === 'succeeded' ? 'success' : this.#state === 'taken' ? 'beginning' : 'work';
+    const progress = await progressOf(this.#parts, cluster, { ...this.#request, at });
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
     const known = knownRecord(store, clusterId);
     const sequence = Math.max(known?.sequence ?? 0, first, this.#leastSequence) + 1;
     const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
     const lastOperation = this.#operation(result, outcome);
     const hasStamps = this.#hasStamps;
-    const at = result === 'succeeded' ? 'success' : this.#state === 'taken' ? 'beginning' : 'work';
-    const progress = progressOf(this.#parts, cluster, { ...this.#request, at });
-    const parts = { cluster: { ...cluster, order }, members, issuer, sequence, lastOperation, progress, hasStamps };
+    const parts = {
+      cluster: { ...withSharedSettings(cluster), order },
+      members,
+      issuer,
+      sequence,
+      lastOperation,
+      progress,
+      hasStamps,
+    };
     const record = recordOf(parts);
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.

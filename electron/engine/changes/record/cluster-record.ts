@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
+import type { DutiesFile } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import { newClusterSettings } from '../../../contract/settings.ts';
@@ -187,9 +187,9 @@ export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Covers no secrets, because a digest would let them be guessed. */
-export function digestOfDuties(duties: Duties): string {
-  return digestOf(canonicalJson(duties));
+/** Covers the secrets too. Whoever can read the record on a host can read them there. */
+export function digestOfDuties({ duties, secrets }: DutiesFile): string {
+  return digestOf(canonicalJson({ duties, secrets }));
 }
 
 /** For `KnownRecord.nodes`. */

@@ -67,6 +67,12 @@ export class OwnFaults {
     for (const begun of this.#begun) begun.isReleased = true;
   }
 
+  get areStopsUndone(): boolean {
+    return this.#begun.every(
+      ({ stops, followed }) => stops.length === 0 || typeof followed.held?.undoneMsAgo === 'number',
+    );
+  }
+
   /** Why the drill cannot go on as it is written. */
   get ended(): Ended | null {
     for (const { title, followed, isReleased } of this.#begun) {

@@ -129,6 +129,8 @@ async function runCommand(running: Running, move: MoveOf<'command'>, signal: Abo
   const standIn = standInFor(move);
   if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
     throw refused(NO_QUORUM);
+  // A host that is still shutting down looks alive to its other clusters.
+  if (ownFaults.areStopsUndone) await sharedHosts.release(signal);
   await sharedHosts.reserve(move, signal);
   watch.noteLeader();
   foreignHeals.release(move.stops.map(({ nodeId }) => nodeId));

@@ -38,10 +38,8 @@ export class SharedHosts {
     });
   }
 
-  /** Takes the maintenance locks of the other clusters, in place of those for the last command. Throws FailureError. */
+  /** Takes the maintenance locks of the other clusters. Throws FailureError. */
   async reserve({ stops, ttlMs }: Pick<MoveOf<'command'>, 'stops' | 'ttlMs'>, signal: AbortSignal): Promise<void> {
-    if (stops.length === 0) return;
-    await this.release(signal);
     const wish = { forMs: Math.min(ttlMs + RECOVERY_MS, turnBounds.max), allowsDegraded: true };
     const hostIds = stops.map(({ hostId }) => hostId);
     for (const found of await this.#othersOn(hostIds, signal)) {

@@ -47,10 +47,10 @@ export class Desk {
     return this.#console.use(work);
   }
 
-  async reopen(release = 1): Promise<void> {
+  async reopen(release = 1, { waits = true } = {}): Promise<void> {
     this.close();
     this.#console = this.#start(release);
-    await sleep(REPORTED_MS);
+    if (waits) await sleep(REPORTED_MS);
   }
 
   async addHosts(numbers: readonly number[], prefix = 'host'): Promise<void> {

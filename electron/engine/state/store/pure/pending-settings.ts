@@ -28,6 +28,11 @@ export function reconfigured(cluster: StoredCluster, wanted: Applied): StoredClu
   return { ...cluster, ...wanted, lastApplied, pendingSettings };
 }
 
+/** For the record. Saved settings concern other consoles only once a change has begun to send them to the nodes. */
+export function withSharedSettings(cluster: StoredCluster): StoredCluster {
+  return cluster.lifecycle === 'provisioned' ? { ...cluster, ...cluster.lastApplied, lastApplied: undefined } : cluster;
+}
+
 /** The settings of a newer record, with the values that were saved on this console and are not applied yet. */
 export function withOwnSettings(recorded: WithSettings, here: WithSettings | null): WithSettings {
   const applied = recorded.lastApplied ?? configuredOf(recorded);

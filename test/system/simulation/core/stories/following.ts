@@ -128,6 +128,26 @@ describe('a console follows', () => {
     expect((await current(bob)).alerts?.receivers).toMatchObject([{ name: 'real' }]);
   });
 
+  story('no secret that one host has changed', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await alert(ann, receiver('real'));
+    const { files } = stage.host(1);
+    const path = `${stage.place.node((await ann.nodeOn(1)).nodeId).configDir}/duties.json`;
+    files.write(path, (files.text(path) ?? '').replace('/secret', '/forged'));
+    await bob.reopen();
+    await current(bob);
+    expect(readFileSync(keyFile(bob, 'secrets.json'), 'utf8')).toContain('real.example/secret');
+  });
+
+  story('before it judges the removal of a host', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await ann.done(replace(ann, 2, 5));
+    await bob.reopen(1, { waits: false });
+    await bob.calls.hosts.remove({ hostId: bob.hostId(2), isGone: false, confirmName: null });
+  });
+
   story('from memory if no host answers, and says so', async (ann, stage) => {
     expect(await current(ann)).toMatchObject({ isFromMemory: false });
     stage.powerOff(1, 2, 3);
@@ -147,6 +167,16 @@ describe('settings that are saved but not applied', () => {
     expect(settings).toMatchObject({ quotaBytes: 64 * MIB, maxTxnOps: 256 });
     expect([lastApplied?.settings?.quotaBytes, lastApplied?.settings?.maxTxnOps]).toEqual([undefined, 256]);
     expect(unfinished).toEqual([]);
+  });
+
+  story('reach no other console, so an abandoned one cannot come back', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await configure(ann, { quotaBytes: 64 * MIB });
+    await alert(ann, receiver('one'));
+    expect(await current(bob)).not.toHaveProperty('lastApplied');
+    await ann.done(ann.abandon());
+    await alert(bob, receiver('two'));
+    expect(await current(ann)).not.toHaveProperty('settings.quotaBytes');
   });
 
   story('show a conflict until they are applied or abandoned', async (ann, stage) => {

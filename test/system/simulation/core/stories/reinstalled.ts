@@ -113,6 +113,16 @@ describe('an apply on a reinstalled host refuses', () => {
     await expectKept(ann, stage, 2);
   });
 
+  story('a quorum of old copies while the host that knows better is down', async (ann, stage) => {
+    const old = { 1: copyOf(stage, 1), 2: copyOf(stage, 2) };
+    await stage.put(1, 'k');
+    stage.powerOff(3);
+    await reinstall(ann, stage, [1, 2], old);
+    const failure = await expectRefused(ann, stage, 1, 'The data on host-3 cannot be read');
+    expect(failure?.remedies).toMatchObject([{ kind: 'checkHosts' }, { kind: 'recoverCluster' }]);
+    await ann.done(ann.recover());
+  });
+
   story('data of a later generation', async (ann, stage) => {
     await reinstall(ann, stage, [2], { 2: changed(copyOf(stage, 2), { clusterId: `${ann.clusterId}/2/1` }) });
     await expectRefused(ann, stage, 2, 'is in generation 2');
