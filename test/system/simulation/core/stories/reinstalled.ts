@@ -113,14 +113,13 @@ describe('an apply on a reinstalled host refuses', () => {
     await expectKept(ann, stage, 2);
   });
 
-  story('a quorum of old copies while the host that knows better is down', async (ann, stage) => {
+  story('a quorum of old copies while the disk that knows better cannot be read', async (ann, stage) => {
     const old = { 1: copyOf(stage, 1), 2: copyOf(stage, 2) };
     await stage.put(1, 'k');
-    stage.powerOff(3);
     await reinstall(ann, stage, [1, 2], old);
+    stage.host(3).files.remove(`${stage.host(3).home}/.synod/runtime`);
     const failure = await expectRefused(ann, stage, 1, 'The data on host-3 cannot be read');
     expect(failure?.remedies).toMatchObject([{ kind: 'checkHosts' }, { kind: 'recoverCluster' }]);
-    await ann.done(ann.recover());
   });
 
   story('data of a later generation', async (ann, stage) => {
