@@ -95,6 +95,7 @@ function wayOf(
     finishAuthority: dialog('Finish the CA replacement…', 'rotate'),
     restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
     restartCluster: dialog('Continue the restart…', 'restart'),
+    adoptCluster: tab('Adopt the cluster again', 'settings'),
     showStatus: tab('Cluster status', 'overview'),
     showClients: tab('Show the clients', 'clients'),
     showAccess: tab('Client access', 'access'),

@@ -94,10 +94,13 @@ export function hasReported({ nodeId, observedAtUnixMs, sample }: NodeView, faul
 
 /** Hosts whose nodes cannot be monitored, with what to do. Hosts with the same next step share it. */
 export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
-  const found = hosts.flatMap(({ hostId, name, nodeIds, reachability: { failure } }) => {
+  const found = hosts.flatMap(({ hostId, name, nodeIds, reachability }) => {
+    const { failure } = reachability;
     if (failure === null || nodeIds.length === 0) return [];
     // The connection to a host does not know its clusters, so its remedies do not name one.
     const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
+    // The cluster may have left this host.
+    if (cluster?.isBehind && reachability.state === 'reachable') return [];
     const remedies = failure.remedies?.map((remedy) => ({ cluster: cluster?.name, ...remedy }));
     const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n');
     const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;

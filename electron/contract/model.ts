@@ -325,6 +325,8 @@ export const clusterViewSchema = z.object({
   remedies: remediesSchema,
   /** Members were changed elsewhere, so an apply has the record to write even if its plan is empty. */
   hasUnrecordedMembers: z.boolean().optional(),
+  /** This console cannot take the record on the hosts, so its members and settings may be outdated. `unfinished` says why. */
+  isBehind: z.boolean().optional(),
   /** Too many nodes are unreachable or cannot start. If that is for good, the cluster can be recovered. */
   hasLostMajority: z.boolean().optional(),
   /** Nodes that the cluster has removed, but that are still on their hosts. */

@@ -188,7 +188,7 @@ function notAppliedLines(cluster: ClusterView): string[] {
   const settings = notAppliedOf(cluster);
   // Without a changed setting, a node may still have missed a change of its duties.
   const wanted = settings.join(', ') || (schedule && `backups ${describeSchedule(schedule)}`);
-  if (!wanted) return [];
+  if (!wanted || cluster.isBehind) return [];
   return [
     `not yet applied: ${wanted}. ${hintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] }).join()}`,
   ];

@@ -21,7 +21,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const mayAbandon =
     cluster.lifecycle === 'destroying'
       ? cluster.remedies?.some(({ kind }) => kind === 'abandonChange')
-      : cluster.unfinished.length > (mustFinish ? 1 : 0);
+      : !cluster.isBehind && cluster.unfinished.length > (mustFinish ? 1 : 0);
   const hasLargeWrites = cluster.nodes.some(({ sample }) => sample?.hasLargeWrites);
   return (
     <Card

@@ -50,24 +50,23 @@ function obstacleIn({ store }: ClusterContext, cluster: StoredCluster, search: S
     !isDeepStrictEqual(record.cluster.generation, cluster.generation);
   if (isRival && cluster.beginnings?.at(-1)?.hasServed)
     return {
-      cause:
-        'It recovered or restored the cluster separately from this console, so two clusters may have accepted writes',
+      cause: 'another console has also recovered or restored the cluster, so two clusters may have accepted writes',
       effect: "give up this console's cluster for the other",
     };
   const unknown = trusted.filter((one) => !here.certificates.includes(one)).map(fingerprintOf);
   if (unknown.length > 0)
     return {
-      cause: `The nodes trust the CA ${listed(unknown)}, which this console does not know`,
+      cause: `the nodes trust the CA ${listed(unknown)}, which this console does not know`,
       effect: 'trust that CA',
     };
   if (here.pair !== null && !trusted.includes(here.pair.certificate))
-    return { cause: 'The nodes do not trust the CA whose key is on this computer', effect: 'delete that key' };
+    return { cause: 'the nodes do not trust the CA whose key is on this computer', effect: 'delete that key' };
   const hosts = keptMembers(store, record).flatMap((member) =>
     hostOf(store, found, member) === null ? `${member.name} is on ${member.host.name} (${member.host.address})` : [],
   );
   return hosts.length === 0
     ? null
-    : { cause: `${listed(hosts)}, which this console does not know`, effect: 'add what is missing to the fleet' };
+    : { cause: `${listed(hosts)}, which this console does not know`, effect: 'add the missing hosts' };
 }
 
 function behind({ name }: StoredCluster, { newest }: Search, obstacle: Obstacle): FailureError {
@@ -76,7 +75,7 @@ function behind({ name }: StoredCluster, { newest }: Search, obstacle: Obstacle)
   return new FailureError({
     kind: 'behind',
     host,
-    message: `This console is behind: another console changed ${name}, last with "${title}" by ${who}. ${obstacle.cause}.`,
+    message: `This console is behind: ${obstacle.cause}. The last change of ${name} was "${title}" by ${who}.`,
     nextStep: `Adopt the cluster again to ${obstacle.effect}.`,
     remedies: [{ kind: 'adoptCluster', host, cluster: name }],
   });

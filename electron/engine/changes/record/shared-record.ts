@@ -24,7 +24,8 @@ export async function refuseWhileHeld(parts: ClusterContext, cluster: StoredClus
 export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedRecord> {
   const signal = new AbortController().signal;
   const seen = await seeRecords(parts, cluster, { signal, log: null });
-  return recordView(seen, await judgingOf(parts, cluster));
+  const view = recordView(seen, await judgingOf(parts, cluster));
+  return { ...view, behind: parts.nodes.status(cluster.clusterId).behind ?? view.behind };
 }
 
 /** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
@@ -37,6 +38,7 @@ export async function whyBehind(
     await lookAtRecord(parts, cluster, { signal: new AbortController().signal, log: null, ...asking });
     return null;
   } catch (error) {
-    return failureAsAdvice(failureOf(error));
+    // The status knows why the record was not taken.
+    return failureAsAdvice(parts.nodes.status(cluster.clusterId).behind ?? failureOf(error));
   }
 }

@@ -168,6 +168,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     unfinished: unfinished.map(textOf),
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
+    ...(status.behind && { isBehind: true }),
     ...(!status.behind && hasLostMajority(status) && { hasLostMajority: true }),
     leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };

@@ -8,7 +8,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { isUnproven } from '../../../monitoring/status/unfinished-order.ts';
-import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
+import { type Advice, advice, joined } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 
 /** What a host has of its node. */
@@ -68,7 +68,10 @@ export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember
   const hasMajority = isMajority(members.length - emptied.length, members.length);
   // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
   if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
-  return sayEmptied(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
+  const refusal = sayEmptied(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
+  if (members.some(({ holds }) => holds === undefined || holds.config || holds.data)) return refusal;
+  // A destruction leaves no record. It is not among the remedies, because it would delete the CA key of a lost cluster.
+  return joined([refusal, 'If another console has destroyed the cluster, destroy it here too.']);
 }
 
 /** A replacement needs a quorum of installed nodes, and no apply installs the others before `lost` are replaced. */

@@ -200,12 +200,13 @@ describe('a console stays behind, and changes nothing', () => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.done(replace(ann, 3, 4));
     const behind = await current(bob);
-    expect(behind.unfinished).toEqual([expect.stringMatching(/This console is behind: .* node-4 is on host-4/)]);
+    expect(behind.unfinished).toEqual([expect.stringMatching(/This console is behind: node-4 is on host-4/)]);
     expect(printed(behind.wayOut)).toMatch(/synod cluster adopt --host b-[12] --cluster main/);
     expect((await bob.calls.fleet.get()).hosts).toHaveLength(3);
     const refusal = { data: { kind: 'behind', remedies: [{ kind: 'adoptCluster' }] } };
     await expect(bob.restart()).rejects.toMatchObject(refusal);
     await expect(configure(bob, { maxTxnOps: 256 })).rejects.toMatchObject(refusal);
+    expect((await bob.calls.clusters.shared({ clusterId: bob.clusterId })).behind).toMatchObject(refusal.data);
     expect(await bob.plan()).toMatchObject({ hash: null, refusals: [saying('This console is behind')] });
 
     await ann.done(ann.act('nodeStop', 1));
@@ -229,7 +230,7 @@ describe('a console stays behind, and changes nothing', () => {
     const bob = await secondConsole(ann, stage);
     const trusted = readFileSync(keyFile(bob, 'ca.pem'), 'utf8');
     await ann.done(ann.rotate({ authority: true, hold: true }));
-    expect((await current(bob)).unfinished).toEqual([saying('The nodes trust the CA SHA256:')]);
+    expect((await current(bob)).unfinished).toEqual([saying('the nodes trust the CA SHA256:')]);
     expect(readFileSync(keyFile(bob, 'ca.pem'), 'utf8')).toBe(trusted);
     await bob.adopt();
     expect((await current(bob)).unfinished).toEqual([saying('the new key is not on this computer')]);
