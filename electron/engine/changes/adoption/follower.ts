@@ -79,8 +79,12 @@ export class Follower {
   }
 
   otherConsoles(clusterId: string): OtherConsoles {
-    const followed = this.#followed.get(clusterId);
-    return { behind: followed?.behind ?? undefined, runningElsewhere: followed?.readings.lockOwner() };
+    const { behind, readings } = this.#followed.get(clusterId) ?? {};
+    return {
+      behind: behind ?? undefined,
+      runningElsewhere: readings?.lockOwner(),
+      hasNoRecord: readings?.hasNoRecord(),
+    };
   }
 
   /**

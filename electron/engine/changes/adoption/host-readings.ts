@@ -133,6 +133,11 @@ export class HostReadings {
     return isMajority(this.#answers().filter(({ digest }) => digest === null).length, this.hostCount);
   }
 
+  hasNoRecord(): boolean {
+    const answers = this.#answers();
+    return answers.length > 0 && answers.length === this.hostCount && answers.every(({ digest }) => digest === null);
+  }
+
   /** The operation of another console. A host that was down when an operation ended keeps its lock, so most must agree. */
   lockOwner(): LockOwner | undefined {
     const nowUnixMs = this.#parts.clock();

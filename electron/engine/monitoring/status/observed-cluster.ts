@@ -110,6 +110,8 @@ export interface OtherConsoles {
   readonly behind?: Failure | undefined;
   /** The operation for which another console holds the lock. */
   readonly runningElsewhere?: { readonly title: string; readonly who: string } | undefined;
+  /** All hosts have answered, and none has a record of the cluster. */
+  readonly hasNoRecord?: boolean | undefined;
 }
 
 export interface ObservedCluster extends OtherConsoles {

@@ -126,6 +126,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const leaderSite = leaderSiteOf(status);
   const unfinished = [
     ...(status.runningChange ? [] : unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
+    ...sayNoRecord(status),
     ...sayUnmanaged(status),
     ...sayDamagedKeys(status),
   ];
@@ -172,6 +173,15 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...(!status.behind && hasLostMajority(status) && { hasLostMajority: true }),
     leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };
+}
+
+/** It offers no remedy, because destroying the cluster would delete the data that reinstalled hosts have kept. */
+function sayNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterStatus): string[] {
+  if (!hasNoRecord || runningChange || cluster.lifecycle !== 'provisioned' || members.some(({ sample }) => sample))
+    return [];
+  return [
+    `No host has a record of ${cluster.name}. Either they were reinstalled, or another console has destroyed the cluster. Only in that case, destroy it here too, so that this console forgets it.`,
+  ];
 }
 
 function verdictView(

@@ -148,6 +148,16 @@ describe('a console follows', () => {
     await bob.calls.hosts.remove({ hostId: bob.hostId(2), isGone: false, confirmName: null });
   });
 
+  story('as far as a destruction, which leaves no record', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await ann.done(ann.destroy());
+    await bob.reopen();
+    expect((await current(bob)).unfinished).toEqual([saying('another console has destroyed the cluster')]);
+    await bob.done(bob.destroy());
+    expect((await bob.calls.fleet.get()).clusters).toEqual([]);
+  });
+
   story('from memory if no host answers, and says so', async (ann, stage) => {
     expect(await current(ann)).toMatchObject({ isFromMemory: false });
     stage.powerOff(1, 2, 3);
