@@ -23,6 +23,6 @@ export const fleetCalls = {
    * `fromMemory`: the ids of those of which no host has answered.
    */
   get: call
-    .input(z.object({ follow: z.string().nullable() }).optional())
+    .input(z.object({ follow: z.string().nullish() }).nullish())
     .output(fleetSnapshotSchema.extend({ fromMemory: z.array(z.string()).optional() })),
 };

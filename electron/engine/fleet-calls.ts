@@ -11,10 +11,9 @@ export function fleetHandlers({ fleet, store, follower }: { fleet: LiveFleet; st
   return os.router({
     changes: os.changes.handler(({ signal }) => changesOf(fleet.watch(signal))),
     get: os.get.handler(async ({ input }) => {
-      if (input === undefined) return fleet.snapshot();
-      const asked = store
-        .listClusters()
-        .filter(({ clusterId, name }) => [null, clusterId, name].includes(input.follow));
+      const { follow } = input ?? {};
+      if (follow === undefined) return fleet.snapshot();
+      const asked = store.listClusters().filter(({ clusterId, name }) => [null, clusterId, name].includes(follow));
       const answers = await Promise.all(asked.map(({ clusterId }) => follower.follow(clusterId, { isForced: true })));
       return {
         ...fleet.snapshot(),

@@ -53,7 +53,7 @@ describe('while an operation is under way', () => {
       operations,
       previewDestruction: () => [],
       faults: { observed: () => example },
-      store: { cluster: () => ({ ...example.cluster, origin }) },
+      store: { cluster: () => ({ ...example.cluster, origin }), listClusters: () => [], getCluster: () => null },
     } as unknown as ActionContext;
     const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
     return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
