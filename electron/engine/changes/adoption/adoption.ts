@@ -113,6 +113,6 @@ function refuseTakenName(store: FleetStore, { cluster }: ClusterRecord): void {
   throw new FailureError({
     kind: 'nameTaken',
     message: `This console has another cluster named ${cluster.name} (${other.clusterId}); the cluster on these hosts is ${cluster.clusterId}.`,
-    nextStep: 'Adopt the cluster in a console with a different state directory.',
+    nextStep: `If another console has destroyed that cluster, destroy ${other.name} here too, and adopt again. Otherwise use a different state directory.`,
   });
 }

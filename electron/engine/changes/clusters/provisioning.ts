@@ -3,10 +3,12 @@
  * are examined before the first change. They are examined again at the end, and only that decides about success.
  */
 
+import { sayAuthor } from '../../../contract/authors.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { downgradeTo } from '../../../contract/downgrade.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
@@ -237,6 +239,23 @@ export async function previewApply(
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
-  const ofOutage = stopsWrites && { stopsWrites, warnings: [outage, ...plan.warnings] };
-  return { ...withLeftovers(plan, parts, cluster), runs, ...ofOutage };
+  const shown = withLeftovers(plan, parts, cluster);
+  const warnings = [...(stopsWrites ? [outage] : []), ...sayOverridden(parts, status, plan), ...shown.warnings];
+  return { ...shown, runs, warnings, ...(stopsWrites && { stopsWrites }) };
+}
+
+/** What other operators may have decided, and this plan would undo. */
+function sayOverridden(
+  { store }: ClusterContext,
+  { cluster, stops, hasNoRecord }: ClusterStatus,
+  plan: ClusterPlan,
+): string[] {
+  const starts = (hostId: string) =>
+    plan.hosts.some((host) => host.hostId === hostId && host.steps.some(({ change }) => change === 'start'));
+  const started = store.listMembers(cluster.clusterId).flatMap(({ nodeId, name, hostId }) => {
+    const stop = starts(hostId) && stops?.get(nodeId);
+    return stop ? `This starts ${name}, which ${sayAuthor(stop)} has stopped${stop.why ? ` (${stop.why})` : ''}.` : [];
+  });
+  const lost = `The hosts have lost the record of ${cluster.name}, so this console's copy replaces it. If another console made the last change, apply the plan there instead.`;
+  return [...started, ...(hasNoRecord && cluster.lifecycle === 'provisioned' ? [lost] : [])];
 }

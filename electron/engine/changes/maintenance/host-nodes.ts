@@ -8,6 +8,7 @@ import { type HostReader, loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
@@ -80,7 +81,9 @@ function unlistedNode(node: FoundNode, host: StoredHost, place: PlaceName): Unli
   const name = config && [config.joining, ...config.members].find((one) => one?.nodeId === nodeId)?.name;
   return {
     nodeId,
-    title: config ? `${name ?? nodeId} of ${config.clusterName}` : `${nodeId} of an unknown cluster`,
+    title: config
+      ? `${name ?? nodeId} of ${config.clusterName}`
+      : `the node directory ${hostPlace(place, '~').node(nodeId).configDir}`,
     host: host.name,
     cluster: config ? { clusterId: config.clusterId, name: config.clusterName } : undefined,
     agent: runtimeVersion && releaseVersion ? agentTarget(host, { runtimeVersion, releaseVersion, place }) : null,
@@ -89,7 +92,13 @@ function unlistedNode(node: FoundNode, host: StoredHost, place: PlaceName): Unli
 
 export const titlesOf = (nodes: readonly UnlistedNode[]): string => listed(nodes.map(({ title }) => title));
 
-export function adoptionOf({ host, cluster }: UnlistedNode): Remedy {
+export function adviceAbout({ host, cluster }: UnlistedNode): Advice {
+  if (cluster === undefined)
+    return `Its configuration cannot be read. If the node belongs to no cluster any more, move that directory away on ${host}.`;
+  return advice('Adopt the cluster to see its nodes.', adoptionOf({ host, cluster }));
+}
+
+export function adoptionOf({ host, cluster }: Pick<UnlistedNode, 'host' | 'cluster'>): Remedy {
   return { kind: 'adoptCluster', host, cluster: cluster?.name };
 }
 

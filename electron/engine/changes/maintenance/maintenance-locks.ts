@@ -17,6 +17,7 @@ import type { Agents } from '../../hosts/agents/agents.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { asNextStep, joined } from '../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { Operations, StepReport } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
@@ -24,7 +25,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 import { askForLock } from '../runner/ask-for-lock.ts';
 import { conflictOf } from '../runner/conflicts.ts';
 import { awaitReports } from '../runner/follow.ts';
-import { adoptionOf, type HostNodes, type UnlistedNode } from './host-nodes.ts';
+import { adviceAbout, type HostNodes, type UnlistedNode } from './host-nodes.ts';
 import { unlistedLock } from './unlisted-node.ts';
 
 export interface LockParts {
@@ -123,8 +124,7 @@ export class MaintenanceLocks {
     throw new FailureError({
       kind,
       message: `${by.host} has ${by.title}, which this console does not know about. ${result.reason}`,
-      nextStep: `Adopt the cluster to see its nodes. ${nextStep}`,
-      remedies: [adoptionOf(by)],
+      ...asNextStep(joined([adviceAbout(by), nextStep])),
     });
   }
 

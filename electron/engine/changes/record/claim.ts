@@ -32,6 +32,8 @@ import { progressOf } from './progress.ts';
 
 /** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
 const RECORDS_PER_GENERATION = 1_000_000;
+/** If all hosts have lost the record, another console may know a later one. It must still take the next for the newest. */
+const SKIPPED_AFTER_LOSS = 10_000;
 const WHOLE = { hostId: null, host: null };
 
 export class Claim implements Lock {
@@ -108,6 +110,10 @@ export class Claim implements Lock {
       );
       const { said, unreached } = await this.#lock.hosts.take(hosts);
       await this.#checkRecords(said);
+      const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId);
+      const isLost = unreached.length === 0 && said.every(({ kept }) => kept.recordText === null);
+      if (known && isLost && this.#request.cluster.lifecycle !== 'destroying')
+        this.#leastSequence = Math.max(this.#leastSequence, known.sequence + SKIPPED_AFTER_LOSS);
       const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
       const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
       if (typeof needs !== 'string' && unreached.length > 0) throw notLocked(unreached);

@@ -158,6 +158,29 @@ describe('a console follows', () => {
     expect((await bob.calls.fleet.get()).clusters).toEqual([]);
   });
 
+  story('one that knew less than itself when all hosts lost the record', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    for (let count = 0; count < 3; count++) await alert(ann, { kind: 'configure', afterMs: 30_000 + count });
+    ann.close();
+    for (const host of [1, 2, 3]) stage.host(host).files.remove(stage.place.clusterRecord(ann.clusterId));
+    await bob.reopen();
+    expect((await bob.plan()).warnings).toContainEqual(saying('The hosts have lost the record'));
+    await configure(bob, { maxTxnOps: 256 });
+    await bob.done(bob.apply());
+    await ann.reopen();
+    expect((await current(ann)).settings).toMatchObject({ maxTxnOps: 256 });
+  });
+
+  story("another's stop of a node into its plan", async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    const { nodeId } = await ann.nodeOn(3);
+    await ann.done(ann.calls.actions.run({ kind: 'nodeStop', clusterId: ann.clusterId, nodeId, why: 'disk swap' }));
+    expect((await bob.plan()).warnings).toContain(
+      'This starts node-3, which operator@console has stopped (disk swap).',
+    );
+  });
+
   story('from memory if no host answers, and says so', async (ann, stage) => {
     expect(await current(ann)).toMatchObject({ isFromMemory: false });
     stage.powerOff(1, 2, 3);
