@@ -1,5 +1,5 @@
 /** A release's console stores all that it can, and this release opens it and upgrades the nodes. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
@@ -53,7 +53,7 @@ const READS = [
   'cluster file shop',
   'auth trust',
   'cluster set-aside shop',
-  'backup list --from {folder}',
+  'backup list --from {folder}/kept',
   'drill show short',
   'incident thresholds',
 ];
@@ -89,12 +89,12 @@ export async function upgradeFrom(version: keyof typeof COMMIT_OF, extra: Extra 
   const stored = await withConsole(light, folder, async (call) => {
     for (const line of [...WRITES, ...(extra.writes ?? [])]) await call(line);
     writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
+    // The nodes go on taking backups, and a newer one of the same hour replaces this one.
+    const stem = filledIn('{backups.0.name}', await call(`backup list --from ${folder}`)).replace(/\.backup.*/, '');
+    for (const name of globSync(`${stem}*`, { cwd: folder })) cpSync(join(folder, name), join(folder, 'kept', name));
     const results = await readAll(call);
-    // The nodes go on adding backups and segments.
-    const listing = `backup list --from ${folder}`;
-    const { backups } = results[listing] as { backups: object[] };
-    expect(backups).not.toEqual([]);
-    return { ...results, [listing]: { backups: expect.arrayContaining(backups) as unknown, unknown: [] } };
+    expect(results[`backup list --from ${folder}/kept`]).toMatchObject({ backups: [{}], unknown: [] });
+    return results;
   });
 
   await withConsole(lightCommand, folder, async (call) => {
@@ -108,7 +108,7 @@ export async function upgradeFrom(version: keyof typeof COMMIT_OF, extra: Extra 
     await call('cluster plan --file shop.yaml');
     await call('cluster plan --file written.yaml');
     expect(await call('kv import shop.json --yes')).toMatchObject({ tallies: { same: 1 } });
-    const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}`));
+    const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}/kept`));
     await call(`backup verify ${scheduled} --identity age.key`);
     await call('cluster undo-restore shop --yes');
     await call('kv get config/set-aside');

@@ -3,9 +3,10 @@ import type { NodeTurn } from '../../../../cluster-node/shared/contract/services
 import { TURN_CALL_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { AgentSession } from '../../hosts/agents/agent-session.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
+import { asNextStep } from '../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asSentence } from '../../state/failures/pure/wording.ts';
-import { adoptionOf, type UnlistedNode } from './host-nodes.ts';
+import { adviceAbout, type UnlistedNode } from './host-nodes.ts';
 
 type Visitor = Pick<Agents, 'visit'>;
 type Agent = Pick<AgentSession, 'call'>;
@@ -18,8 +19,7 @@ async function visit<T>(agents: Visitor, node: UnlistedNode, work: (agent: Agent
     kind: 'incomplete',
     host: node.host,
     message: `${node.title} is not completely installed.`,
-    nextStep: 'Adopt its cluster, and finish or remove the node.',
-    remedies: [adoptionOf(node)],
+    ...asNextStep(adviceAbout(node)),
   });
 }
 

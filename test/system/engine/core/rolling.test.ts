@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, aroundEach, beforeAll, describe, expect, it } from 'vitest';
+import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
 import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
 import type { Action } from '../../../../electron/contract/actions.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
@@ -31,7 +32,7 @@ import { whileJudged, whileWriting } from '../under-load.ts';
 /** The same program in another version; `prologue` runs first in it. */
 function anotherVersion(resources: EngineResources, outDir: string, prologue: string): EngineResources {
   const content = `${prologue}\n${readFileSync(resources.nodeBundlePath, 'utf8')}`;
-  const version = `0.0.1-${createHash('sha256').update(content).digest('hex').slice(0, 12)}`;
+  const version = `${VERSION}-${createHash('sha256').update(content).digest('hex').slice(0, 12)}`;
   const nodeBundlePath = join(outDir, `synod-node-${version}.cjs`);
   writeFileSync(nodeBundlePath, content);
   return { ...resources, nodeBundlePath, nodeBundleVersion: version };
