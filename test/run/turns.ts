@@ -18,9 +18,9 @@ export const CORES = Math.min(availableParallelism(), 4);
 /** These work at a low priority, or mostly wait and have at most a few nodes. */
 const WITHOUT_TURN = [
   'cli/installed',
-  'cli/core/restore-moment',
+  'cli/restore-moment',
   'clients/patroni',
-  'released/core/released',
+  'released/released',
   'node/recovery-point',
   'run/test-run',
   'runbooks/runbooks',

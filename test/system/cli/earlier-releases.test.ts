@@ -1,8 +1,23 @@
-/** The release that core/released-state.test.ts leaves out. */
-import { test } from 'vitest';
+/** The releases that core/released-state.test.ts leaves out. */
+import { expect, test } from 'vitest';
 import { hasReleased } from '../../fixtures/released-bundle.ts';
-import { upgradeFrom } from './upgrade-from.ts';
+import { type Call, upgradeFrom } from './upgrade-from.ts';
 
-test.runIf(hasReleased())('reads all that 0.4.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
-  upgradeFrom('0.4.0'),
+test.runIf(hasReleased()).for([
+  ['0.2.0', {}],
+  ['0.3.0', { afterUpgrade: beginRecording }],
+  ['0.4.0', {}],
+] as const)('reads all that %s has stored, and replaces its nodes in turn', { timeout: 300_000 }, ([version, extra]) =>
+  upgradeFrom(version, extra),
 );
+
+async function beginRecording(call: Call): Promise<void> {
+  await call('cluster configure shop --record-changes on');
+  expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
+  await call('kv del config/set-aside --yes --why upgraded');
+  expect(await call('kv versions config/set-aside')).toMatchObject({
+    versions: [{ stamp: { author: { kind: 'console', why: 'upgraded' } } }, { stamp: null }],
+  });
+  // The earlier release's file does not name the setting, and leaves it on.
+  await call('cluster plan --file written.yaml');
+}

@@ -82,28 +82,11 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     await run('lab down --yes');
   });
 
-  // 0.4.0 is in ../earlier-releases.test.ts.
-  test.for([
-    ['0.2.0', {}],
-    ['0.3.0', { afterUpgrade: beginRecording }],
-    ['0.5.0', { writes: ['clients limit billing --rate 100 --ttl 1h --yes'], afterUpgrade: expectLimit }],
-  ] as const)(
-    'reads all that %s has stored, and replaces its nodes in turn',
-    { timeout: 300_000 },
-    ([version, extra]) => upgradeFrom(version, extra),
+  // The releases between are in ../earlier-releases.test.ts.
+  test('reads all that 0.5.0 has stored, and replaces its nodes in turn', { timeout: 300_000 }, () =>
+    upgradeFrom('0.5.0', { writes: ['clients limit billing --rate 100 --ttl 1h --yes'], afterUpgrade: expectLimit }),
   );
 });
-
-async function beginRecording(call: Call): Promise<void> {
-  await call('cluster configure shop --record-changes on');
-  expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
-  await call('kv del config/set-aside --yes --why upgraded');
-  expect(await call('kv versions config/set-aside')).toMatchObject({
-    versions: [{ stamp: { author: { kind: 'console', why: 'upgraded' } } }, { stamp: null }],
-  });
-  // The earlier release's file does not name the setting, and leaves it on.
-  await call('cluster plan --file written.yaml');
-}
 
 async function expectLimit(call: Call): Promise<void> {
   expect(await call('clients')).toMatchObject({ limits: [{ client: 'billing', rate: 100 }] });

@@ -1,11 +1,11 @@
 /** What was released keeps working: the recorded calls of each release, replayed against today's program. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { isBuilt } from '../../../fixtures/cli/synod.ts';
-import { lightCommand } from '../../../fixtures/light.ts';
-import { RELEASES } from '../../../fixtures/released-bundle.ts';
-import { deliberate } from '../../../fixtures/released/deliberate.ts';
-import { type Played, play } from '../../../fixtures/released/play.ts';
-import { breaksSince } from '../../../fixtures/released/recordings.ts';
+import { isBuilt } from '../../fixtures/cli/synod.ts';
+import { lightCommand } from '../../fixtures/light.ts';
+import { RELEASES } from '../../fixtures/released-bundle.ts';
+import { deliberate } from '../../fixtures/released/deliberate.ts';
+import { type Played, play } from '../../fixtures/released/play.ts';
+import { breaksSince } from '../../fixtures/released/recordings.ts';
 
 describe.skipIf(!isBuilt)("today's program", () => {
   const today: Played[] = [];

@@ -6,10 +6,10 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { watch } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { flip, inspect } from '../../../fixtures/data-folder.ts';
-import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
-import { until } from '../../../fixtures/until.ts';
+import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
+import { flip, inspect } from '../../fixtures/data-folder.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { until } from '../../fixtures/until.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
-import { restorableSchema } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { copyWithSmallRuntime } from '../../../fixtures/light.ts';
-import { COMMIT_OF, releasedCommand } from '../../../fixtures/released-bundle.ts';
-import { until } from '../../../fixtures/until.ts';
-import { commandsIn, isBuilt } from '../../../fixtures/cli/synod.ts';
+import { restorableSchema } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { copyWithSmallRuntime } from '../../fixtures/light.ts';
+import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
+import { until } from '../../fixtures/until.ts';
+import { commandsIn, isBuilt } from '../../fixtures/cli/synod.ts';
 
 it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout: 400_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-moment-'));

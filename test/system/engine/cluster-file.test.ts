@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type FileOrder, hasNothingToDo } from '../../../../electron/contract/cluster-files.ts';
-import { AS_AUTHORITY, Company } from '../../../fixtures/company-ca.ts';
-import { freePorts } from '../../../fixtures/free-ports.ts';
-import { buildResources, succeeded, withSmallRuntime } from '../../../fixtures/engine/engine-under-test.ts';
-import { type Console, Consoles } from '../../../fixtures/engine/two-consoles.ts';
+import { type FileOrder, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import { AS_AUTHORITY, Company } from '../../fixtures/company-ca.ts';
+import { freePorts } from '../../fixtures/free-ports.ts';
+import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
+import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const consoles = new Consoles();
 let client: Console['client'];

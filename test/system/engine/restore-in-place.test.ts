@@ -5,12 +5,12 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { PutRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import type { RestoreSource } from '../../../../electron/contract/restore.ts';
-import type { EngineResources } from '../../../../electron/engine/engine.ts';
-import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
-import { slowTimeouts } from '../../../fixtures/light.ts';
-import { until } from '../../../fixtures/until.ts';
+import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import type { RestoreSource } from '../../../electron/contract/restore.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import { until } from '../../fixtures/until.ts';
 import {
   buildResources,
   cleanUp,
@@ -20,9 +20,9 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
-} from '../../../fixtures/engine/engine-under-test.ts';
-import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
-import { LabAddresses } from '../../../fixtures/engine/lab-addresses.ts';
+} from '../../fixtures/engine/engine-under-test.ts';
+import { killAtStep } from '../../fixtures/engine/kill-engine.ts';
+import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
 
 const BACKED_UP = { 'k/changed': 'old', 'k/deleted': 'old', 'k/same': 'old' };
 

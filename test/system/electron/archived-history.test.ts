@@ -2,10 +2,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, it } from 'vitest';
-import { historyIdOf } from '../../../../cluster-node/shared/contract/services/histories.ts';
-import { runUndo, type UndoPlan } from '../../../../electron/contract/key-undo.ts';
-import { anyChange } from '../../../../electron/engine/changes/kv/selection.ts';
-import { archivedHistory } from '../../../fixtures/archived-history.ts';
+import { historyIdOf } from '../../../cluster-node/shared/contract/services/histories.ts';
+import { runUndo, type UndoPlan } from '../../../electron/contract/key-undo.ts';
+import { anyChange } from '../../../electron/engine/changes/kv/selection.ts';
+import { archivedHistory } from '../../fixtures/archived-history.ts';
 
 const source = { clusterId: 'c-aaaaaaaa', asKnownBy: null, archive: {}, prefix: 'shop/' };
 const deletions = { ...source, ...anyChange, onlyDeletions: true, upTo: null, limit: 50 };

@@ -8,13 +8,13 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
-import type { EngineResources } from '../../../../electron/engine/engine.ts';
-import { slowTimeouts } from '../../../fixtures/light.ts';
-import { expectShortGap } from '../../../fixtures/measured.ts';
-import { until } from '../../../fixtures/until.ts';
-import { admitted, copyClientFiles, swapped } from '../../../fixtures/engine/client-files.ts';
+import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
+import type { RotateOrder } from '../../../electron/contract/certificates.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import { expectShortGap } from '../../fixtures/measured.ts';
+import { until } from '../../fixtures/until.ts';
+import { admitted, copyClientFiles, swapped } from '../../fixtures/engine/client-files.ts';
 import {
   buildResources,
   cleanUp,
@@ -25,12 +25,12 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
-} from '../../../fixtures/engine/engine-under-test.ts';
-import { expireCertificates } from '../../../fixtures/engine/expired.ts';
-import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
-import { LabAddresses } from '../../../fixtures/engine/lab-addresses.ts';
-import { printed } from '../../../fixtures/engine/printed.ts';
-import { whileJudged, whileWriting } from '../under-load.ts';
+} from '../../fixtures/engine/engine-under-test.ts';
+import { expireCertificates } from '../../fixtures/engine/expired.ts';
+import { killAtStep } from '../../fixtures/engine/kill-engine.ts';
+import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
+import { printed } from '../../fixtures/engine/printed.ts';
+import { whileJudged, whileWriting } from './under-load.ts';
 
 const ALL = [true, true, true];
 const NONE = [false, false, false];

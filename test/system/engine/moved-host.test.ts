@@ -6,13 +6,13 @@ import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import type { EngineResources } from '../../../../electron/engine/engine.ts';
-import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
-import { endLabProcesses } from '../../../../electron/engine/hosts/lab/lab-processes.ts';
-import { labLayout, readLabState } from '../../../../electron/engine/hosts/lab/lab-state.ts';
-import { slowTimeouts } from '../../../fixtures/light.ts';
-import { expectShortGap } from '../../../fixtures/measured.ts';
+import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { endLabProcesses } from '../../../electron/engine/hosts/lab/lab-processes.ts';
+import { labLayout, readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import { expectShortGap } from '../../fixtures/measured.ts';
 import {
   buildResources,
   cleanUp,
@@ -22,12 +22,12 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
-} from '../../../fixtures/engine/engine-under-test.ts';
-import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
-import { LabAddresses } from '../../../fixtures/engine/lab-addresses.ts';
-import { memberList, servingAddresses } from '../member-list.ts';
-import { trusted } from '../../../fixtures/engine/two-consoles.ts';
-import { whileJudged, whileWriting } from '../under-load.ts';
+} from '../../fixtures/engine/engine-under-test.ts';
+import { killAtStep } from '../../fixtures/engine/kill-engine.ts';
+import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
+import { memberList, servingAddresses } from './member-list.ts';
+import { trusted } from '../../fixtures/engine/two-consoles.ts';
+import { whileJudged, whileWriting } from './under-load.ts';
 
 describe.skipIf(process.platform !== 'linux')('a host with a new address', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();

@@ -3,18 +3,18 @@
  * chooses them. A watcher judges each revision, and relies on nothing that the undo reports. UNDO_SEEDS=N tries more seeds.
  */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { Random } from '../../../../cluster-node/shared/basics/random.ts';
-import type { Spans } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
-import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
-import { CompactionRequest, type RequestOp } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
-import { runUndo } from '../../../../electron/contract/key-undo.ts';
-import { deletion, putting } from '../../../../electron/engine/changes/kv/guarded-change.ts';
-import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
-import { failureOf } from '../../../../electron/engine/state/failures/failure.ts';
-import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
-import { createTestCluster } from '../../../fixtures/test-cluster.ts';
-import { until } from '../../../fixtures/until.ts';
-import { clusterId, dataConsole } from '../data-console.ts';
+import { Random } from '../../../cluster-node/shared/basics/random.ts';
+import type { Spans } from '../../../cluster-node/shared/contract/clients/revision-spans.ts';
+import type { KeyValue } from '../../../cluster-node/shared/contract/etcd/kv.ts';
+import { CompactionRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
+import { runUndo } from '../../../electron/contract/key-undo.ts';
+import { deletion, putting } from '../../../electron/engine/changes/kv/guarded-change.ts';
+import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
+import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
+import { createTestCluster } from '../../fixtures/test-cluster.ts';
+import { until } from '../../fixtures/until.ts';
+import { clusterId, dataConsole } from './data-console.ts';
 
 const SEEDS = Number(process.env['UNDO_SEEDS'] ?? 8);
 const KEYS = 120;

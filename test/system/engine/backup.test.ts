@@ -4,13 +4,13 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync, 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DemoCluster } from '../../../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../../../electron/cli/demo/writer.ts';
-import type { BackupContent } from '../../../../electron/contract/backup.ts';
-import type { EngineResources } from '../../../../electron/engine/engine.ts';
-import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
-import { ETCDCTL, hasEtcdctl } from '../../../fixtures/etcd/real-etcd.ts';
-import { slowTimeouts } from '../../../fixtures/light.ts';
+import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
+import { Writer } from '../../../electron/cli/demo/writer.ts';
+import type { BackupContent } from '../../../electron/contract/backup.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { ETCDCTL, hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
 import {
   buildResources,
   cleanUp,
@@ -20,9 +20,9 @@ import {
   startEngine,
   succeeded,
   withSmallRuntime,
-} from '../../../fixtures/engine/engine-under-test.ts';
-import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
-import { printed } from '../../../fixtures/engine/printed.ts';
+} from '../../fixtures/engine/engine-under-test.ts';
+import { killAtStep } from '../../fixtures/engine/kill-engine.ts';
+import { printed } from '../../fixtures/engine/printed.ts';
 
 const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 

@@ -2,17 +2,17 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { leaseText } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
-import { LEASE_GRANTORS_FILE } from '../../../../cluster-node/storage/notes.ts';
-import { runRevocation } from '../../../../electron/contract/client-leases.ts';
-import { runUndo } from '../../../../electron/contract/key-undo.ts';
-import { putting } from '../../../../electron/engine/changes/kv/guarded-change.ts';
-import { nodeBundle } from '../../../fixtures/built.ts';
-import { failOverTo } from '../../../fixtures/crash/partition.ts';
-import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
-import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
-import { until } from '../../../fixtures/until.ts';
-import { clusterId, dataConsole } from '../data-console.ts';
+import { leaseText } from '../../../cluster-node/shared/contract/clients/inspection.ts';
+import { LEASE_GRANTORS_FILE } from '../../../cluster-node/storage/notes.ts';
+import { runRevocation } from '../../../electron/contract/client-leases.ts';
+import { runUndo } from '../../../electron/contract/key-undo.ts';
+import { putting } from '../../../electron/engine/changes/kv/guarded-change.ts';
+import { nodeBundle } from '../../fixtures/built.ts';
+import { failOverTo } from '../../fixtures/crash/partition.ts';
+import { COMMIT_OF, hasReleased, releasedBundle } from '../../fixtures/released-bundle.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
+import { until } from '../../fixtures/until.ts';
+import { clusterId, dataConsole } from './data-console.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
