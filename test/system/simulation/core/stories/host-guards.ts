@@ -70,15 +70,21 @@ describe('a node that the console does not list', () => {
   });
 });
 
-story('a node directory without a configuration is named, and blocks maintenance until it is moved', async (ann, stage) => {
-  const { configDir } = stage.place.node('n-aaaaaaaa');
-  stage.host(4).files.write(`${configDir}/config.json`, 'damaged');
-  const failure = await ann.failure(enter(ann, 4));
-  expect(failure).toMatchObject({ message: saying('~/.synod/nodes/n-aaaaaaaa'), nextStep: saying('move that directory') });
-  expect(failure?.remedies).toBeUndefined();
-  stage.host(4).files.remove(configDir);
-  await ann.done(enter(ann, 4));
-});
+story(
+  'a node directory without a configuration is named, and blocks maintenance until it is moved',
+  async (ann, stage) => {
+    const { configDir } = stage.place.node('n-aaaaaaaa');
+    stage.host(4).files.write(`${configDir}/config.json`, 'damaged');
+    const failure = await ann.failure(enter(ann, 4));
+    expect(failure).toMatchObject({
+      message: saying('~/.synod/nodes/n-aaaaaaaa'),
+      nextStep: saying('move that directory'),
+    });
+    expect(failure?.remedies).toBeUndefined();
+    stage.host(4).files.remove(configDir);
+    await ann.done(enter(ann, 4));
+  },
+);
 
 story('only a host that has answered is called empty, and a dead host can be removed', async (ann, stage) => {
   const hostId = ann.hostId(4);
