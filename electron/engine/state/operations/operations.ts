@@ -7,6 +7,7 @@
  */
 import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
+import { attempt } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { latest } from '../basics/latest.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
@@ -131,6 +132,8 @@ export class Operations {
   async #run(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<void> {
     const end = { ...(await this.#resultOf(operation, signal, body)), endedAtUnixMs: this.#clock() };
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
+    // If the engine is killed during the wait below, a finished restore must not look like one to run again.
+    attempt(() => this.#store.putOperation({ ...operation, ...end }));
     await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
       this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),
     );

@@ -51,3 +51,7 @@ test.for(seeds.controls)('the known seed of %s finds its harm, and passes with t
 test.for([600_666, 600_687])('seed %i offers no abandonment once the new data has served', options, async (seed) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
+
+test('a restore that is killed while it sends its audit entry counts as finished', options, async () => {
+  expect(await seeds.run({ seed: 700_327, count: 1 })).toMatchObject([{ violation: null }]);
+});
