@@ -7,6 +7,7 @@ import {
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { PlaceName } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Named } from '../../incidents/causes/pure/cause.ts';
 import { leadersIn } from '../../incidents/causes/pure/effect.ts';
@@ -65,7 +66,7 @@ const cutOff =
   ];
 
 /** For the times in which a node had no process. */
-const whileDown: Readonly<Record<string, Rule>> = {
+const whileDown: Readonly<Partial<Record<CauseName, Rule>>> = {
   killed: by('kill'),
   stopped: by('stop'),
   diskFailed: by('failing disk'),
@@ -77,7 +78,8 @@ const whileDown: Readonly<Record<string, Rule>> = {
 };
 const otherExit = by('kill', 'The node is down for the same length of time, but for a different reason.');
 
-const whileUp: Readonly<Record<string, Rule>> = {
+/** A cause that is missing here has no fault with the same effect. */
+const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
   paused: (found, { place }) => {
     const longestPauseMs = LONGEST_PAUSE_MS[place];
     if (lengthOf(found) <= longestPauseMs) return [step(found, 'pause')];

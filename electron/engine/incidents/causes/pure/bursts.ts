@@ -3,7 +3,6 @@ import type { Period } from '../../../../contract/period.ts';
 import { asNextStep } from '../../../state/failures/pure/advice.ts';
 import type { Named } from './cause.ts';
 import { contains, overlap, widened } from './periods.ts';
-import { clientsLoad } from './rules/clients-load.ts';
 import { NEAR_MS } from './sentence.ts';
 
 /** The holdings of a client that does read can outlast its load by two recording intervals of five seconds. */
@@ -14,7 +13,7 @@ export function withBurstsFolded(all: readonly Named[], effect: Period | null): 
   const holders = all.filter(({ bufferHolder }) => bufferHolder !== undefined);
   const holderOf = (one: Named) => {
     const reach = widened(one, NEAR_MS);
-    if (one.cause !== clientsLoad || (effect !== null && !contains(reach, effect))) return undefined;
+    if (one.name !== 'clientsLoad' || (effect !== null && !contains(reach, effect))) return undefined;
     return holders.find(
       (held) =>
         overlap(held, reach) &&

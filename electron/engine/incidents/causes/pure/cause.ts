@@ -1,5 +1,7 @@
-/** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
+/** How a cause of the catalog is found in flight records. Each rule is in rules/, and has one line in registry.ts. */
 import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { CauseDescription } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Evidence, Facts } from '../../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../../contract/history.ts';
 import type { metrics } from '../../../../contract/metrics.ts';
@@ -58,13 +60,10 @@ export interface Found extends Period {
   /**
    * Names of causes that can lead to this one. If one of them covers the same time, this becomes evidence for that one.
    */
-  readonly symptomOf?: readonly string[];
+  readonly symptomOf?: readonly CauseName[];
 }
 
 export interface Cause {
-  readonly title: string;
-  /** At most six words for the title of an incident. `nodes`: "node-1", or "3 nodes". */
-  readonly brief: (nodes: string) => string;
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
   /** It can keep requests from reaching a node, and no node records those. */
@@ -83,7 +82,7 @@ export interface Cause {
   against(facts: IndexedFacts): string | null;
 }
 
-export type Named = Found & { readonly name: string; readonly cause: Cause };
+export type Named = Found & { readonly name: CauseName; readonly cause: Cause & CauseDescription };
 
 export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);

@@ -1,4 +1,5 @@
 /** Tells what an injected fault has done from further causes. */
+import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { FaultPeriod } from '../../../../contract/history.ts';
 import type { Named } from './cause.ts';
 import { contains } from './periods.ts';
@@ -7,15 +8,15 @@ import { NEAR_MS } from './sentence.ts';
 /** A node needs up to this long after a fault to start, connect and catch up. */
 const AFTERMATH_MS = 15_000;
 
-const ofLinks = ['linkCut', 'linkLossy', 'linkSlow', 'largePacketsLost', 'unheard'];
-const ofClients = ['clientPortBlocked', 'requestRefused'];
-const ofProcess = ['killed', 'stopped', 'failed', 'unheard'];
-const ofDisk = ['slowDisk', 'diskFull', 'diskFailed', 'alarmRaised', 'failed'];
-const ofCpu = ['cpuStarved', 'paused', 'slowDisk', 'linkSlow', 'clientPortBlocked', 'unheard'];
-const ofAny = new Set(['catchUp', 'majorityGone']);
+const ofLinks: CauseName[] = ['linkCut', 'linkLossy', 'linkSlow', 'largePacketsLost', 'unheard'];
+const ofClients: CauseName[] = ['clientPortBlocked', 'requestRefused'];
+const ofProcess: CauseName[] = ['killed', 'stopped', 'failed', 'unheard'];
+const ofDisk: CauseName[] = ['slowDisk', 'diskFull', 'diskFailed', 'alarmRaised', 'failed'];
+const ofCpu: CauseName[] = ['cpuStarved', 'paused', 'slowDisk', 'linkSlow', 'clientPortBlocked', 'unheard'];
+const ofAny = new Set<CauseName>(['catchUp', 'majorityGone']);
 
 /** The causes that the rules find when a fault of each kind works. null: it can do anything. */
-const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly string[] | null>> = {
+const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly CauseName[] | null>> = {
   partition: ofLinks,
   slowLinks: ofLinks,
   lossyLinks: ofLinks,

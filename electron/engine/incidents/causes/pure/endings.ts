@@ -1,6 +1,7 @@
 /** Helpers for the causes that end a node's process, or that it raises an alarm for. */
 import type { AlarmKind } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { ExitReason } from '../../../../../cluster-node/shared/contract/common/exit-codes.ts';
+import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import {
   adviceOnError,
@@ -18,7 +19,7 @@ import { during, endingAt, episodesOf, periodOf } from './periods.ts';
 import { lasted } from './words.ts';
 
 /** The cause that each exit belongs to, and what it says after the node's name. All others belong to `failed`. */
-const exits: Readonly<Partial<Record<ExitReason, readonly [cause: string, text: string]>>> = {
+const exits: Readonly<Partial<Record<ExitReason, readonly [cause: CauseName, text: string]>>> = {
   diskReadOnly: ['diskFailed', 'found its data on a read-only file system'],
   accessDenied: ['accessDenied', 'was denied access to its data'],
   diskFailed: ['diskFailed', 'exited after a disk error'],
@@ -39,7 +40,7 @@ const exits: Readonly<Partial<Record<ExitReason, readonly [cause: string, text: 
 };
 
 /** The cause that each alarm belongs to. All others belong to `alarmRaised`. */
-const alarms: Readonly<Partial<Record<AlarmKind, string>>> = {
+const alarms: Readonly<Partial<Record<AlarmKind, CauseName>>> = {
   diskFull: 'diskFull',
   memoryShort: 'quotaReached',
   activated: 'alarmActivated',
@@ -58,7 +59,7 @@ const alarms: Readonly<Partial<Record<AlarmKind, string>>> = {
 };
 
 /** The system's error says more than the exit or alarm that it led to. */
-function causeOfError(erred: Erred): string | null {
+function causeOfError(erred: Erred): CauseName | null {
   const kind = errorKindOf(erred);
   if (kind === 'fileTooLarge') return 'failed';
   if (kind === 'addressMissing') return 'addressChanged';
@@ -76,7 +77,7 @@ export const readLog = (node: NodeFacts) =>
   advice(`See the log of ${node.name} for the error and how to fix it.`, showLog(node));
 
 interface Ending {
-  readonly cause: string;
+  readonly cause: CauseName;
   /** The operations that end a node in this way. */
   readonly acts?: readonly string[];
   /** How to remove the cause. A node that is down is to be started after that. `who`: the operator, if known. */
@@ -120,7 +121,7 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
 /** "node-1 and node-2 each …" fits every predicate. */
 const pluralOf = (text: string) => (text.split(' ')[0] === 'was' ? `were${text.slice('was'.length)}` : `each ${text}`);
 
-export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: string) =>
+export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: CauseName) =>
   spans.filter((span) => (causeOfError(span) ?? alarms[span.kind] ?? 'alarmRaised') === cause);
 
 interface Alarmed extends Pick<Ending, 'cause' | 'mend'> {

@@ -10,7 +10,7 @@ beforeEach(calmDown);
 test('a healthy period rules every cause out', () => {
   const { verdict, ruledOut, notKnown } = explain(facts);
   expect([verdict, notKnown]).toEqual(['quiet', []]);
-  expect(ruledOut.map(({ cause }) => cause)).toEqual(Object.keys(causes));
+  expect(ruledOut.map(({ cause }) => cause)).toEqual([...causes.keys()]);
 });
 
 test('what is ruled out has the measured figures, also on a busy host', () => {

@@ -13,8 +13,6 @@ import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } 
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
 import { considered } from './ruled-out.ts';
-import { paused } from './rules/paused.ts';
-import { unheard } from './rules/unheard.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
 import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
@@ -130,7 +128,7 @@ function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: N
   const biting = faults.filter((fault) => all.some((one) => provesBite(one, fault) && couldExplain(one)));
   const hasPlainCause =
     biting.length > 0 ||
-    all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.cause === paused));
+    all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.name === 'paused'));
   const isCovered = biting.some(
     (fault) => beginsWith(fault, matter) && sharedMs(fault, matter) > lengthOf(matter) * COVERED_RATIO,
   );
@@ -153,7 +151,7 @@ const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =
 
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {
-  return Object.entries(causes).flatMap(([name, cause]) =>
+  return [...causes].flatMap(([name, cause]) =>
     cause
       .find(facts)
       .filter((one) => overlap(one, facts))
@@ -164,7 +162,7 @@ export function findAll(facts: IndexedFacts): Named[] {
 /** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
 function suspectsOf({ nodes: all }: IndexedFacts, found: readonly Named[], effect: Effect | null): NodeFacts[] {
   const silences = found.filter(
-    ({ cause, nodes }) => cause === unheard && nodes.some(({ problem }) => problem !== null),
+    ({ name, nodes }) => name === 'unheard' && nodes.some(({ problem }) => problem !== null),
   );
   const nodesIn = (some: readonly Named[]) => [...new Set(some.flatMap(({ nodes }) => nodes))];
   if (2 * nodesIn(silences).length >= all.length) return nodesIn(silences);

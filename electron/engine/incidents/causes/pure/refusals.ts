@@ -9,6 +9,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { BROKEN_AFTER_MS, type PathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { pathStateOf } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
+import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice, joined } from '../../../state/failures/pure/advice.ts';
 import { isBacklog } from './backlog.ts';
@@ -50,7 +51,7 @@ export type Refusal = ({ readonly call: CallOutcome } | { readonly handshake: Ha
   readonly fix?: string;
   /** It also happens on a good day, so it counts only if one client meets it for some time. */
   readonly isCommon?: true;
-  readonly symptomOf?: readonly string[];
+  readonly symptomOf?: readonly CauseName[];
 };
 
 export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {

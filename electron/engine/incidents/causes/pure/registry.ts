@@ -1,7 +1,8 @@
 /**
- * The table of causes. An explanation names them in this order: injected faults, causes that take a node down, causes
+ * The rule of each cause. An explanation names them in this order: injected faults, causes that take a node down, causes
  * that slow it down, causes that turn clients away.
  */
+import { catalog, type CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Cause } from './cause.ts';
 import { accessDenied } from './rules/access-denied.ts';
 import { addressChanged } from './rules/address-changed.ts';
@@ -46,7 +47,7 @@ import { snapshot } from './rules/snapshot.ts';
 import { stopped } from './rules/stopped.ts';
 import { unheard } from './rules/unheard.ts';
 
-export const causes: Readonly<Record<string, Cause>> = {
+const rules: Readonly<Record<CauseName, Cause>> = {
   faultInjected,
   hostRestarted,
   outOfMemory,
@@ -90,3 +91,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   alarmRaised,
   clockStepped,
 };
+
+export const causes = new Map(
+  (Object.keys(rules) as CauseName[]).map((name) => [name, { ...catalog[name], ...rules[name] }]),
+);

@@ -165,7 +165,7 @@ it('says so if it knows no cause, or found nothing', () => {
 
 it('names every cause in at most six words', () => {
   expect(
-    Object.values(causes)
+    [...causes.values()]
       .map(({ brief }) => brief('node-1'))
       .filter((text) => text.split(' ').length > 6),
   ).toEqual([]);

@@ -19,7 +19,7 @@ export function considered(facts: IndexedFacts, found: readonly Named[], period:
     return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
   const hasCoarseSamples = facts.samples.some((sample) => isCoarse(sample) && overlap(sample, period));
   const open: { title: string; sign: string | null }[] = [];
-  for (const [cause, rule] of Object.entries(causes)) {
+  for (const [cause, rule] of causes) {
     if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
     const sign = rule.sign?.(facts) ?? null;
     const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);

@@ -2,11 +2,9 @@
 import type { Cause } from '../cause.ts';
 import { alarmed, endings, ifExitsAreKnown, readLog } from '../endings.ts';
 
-const ending = { cause: 'accessDenied', mend: readLog };
+const ending = { cause: 'accessDenied', mend: readLog } as const;
 
 export const accessDenied: Cause = {
-  title: 'No permission for the data',
-  brief: (nodes) => `${nodes} cannot access the data`,
   find: (facts) => [
     ...endings(facts, ending),
     ...alarmed(facts, { ...ending, says: () => 'was denied access to its data' }),

@@ -5,8 +5,6 @@ import { alarmed, endings, readLog } from '../endings.ts';
 import { ifLinksAreKnown } from '../links.ts';
 
 export const addressChanged: Cause = {
-  title: 'Address changed',
-  brief: (nodes) => `changed address of ${nodes}`,
   find: (facts) => [
     ...endings(facts, { cause: 'addressChanged', mend: readLog }),
     ...alarmed(facts, {

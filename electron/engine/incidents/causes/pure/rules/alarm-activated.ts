@@ -6,8 +6,6 @@ import { isCurrent } from '../facts.ts';
 import { episodesOf, periodOf } from '../periods.ts';
 
 export const alarmActivated: Cause = {
-  title: 'Alarm activated by a client',
-  brief: () => 'alarm activated by a client',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(

@@ -5,8 +5,6 @@ import { alarmed, showLog } from '../endings.ts';
 import { isCurrent } from '../facts.ts';
 
 export const alarmRaised: Cause = {
-  title: 'Another alarm',
-  brief: (nodes) => `alarm on ${nodes}`,
   explainsNothing: true,
   find: (facts) =>
     alarmed(facts, {

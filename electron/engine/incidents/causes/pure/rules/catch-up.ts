@@ -7,8 +7,6 @@ import { during, endingAt, episodesOf, periodOf } from '../periods.ts';
 const BEHIND_MS = 2000;
 
 export const catchUp: Cause = {
-  title: 'Catch-up',
-  brief: (nodes) => `${nodes} catching up`,
   needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) => {

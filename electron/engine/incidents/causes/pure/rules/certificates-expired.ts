@@ -13,8 +13,6 @@ import { signInCounts } from '../signs.ts';
 const runbook = { kind: 'readRunbook', runbook: 'certificates-expired' } as const;
 
 export const certificatesExpired: Cause = {
-  title: 'Certificates expired',
-  brief: () => 'certificates expired',
   explainsNothing: true,
   find: (facts) => [
     ...ofCluster(facts),

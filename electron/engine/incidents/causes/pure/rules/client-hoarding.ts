@@ -24,8 +24,6 @@ const charts = {
 } as const satisfies Record<Resource, string>;
 
 export const clientHoarding: Cause = {
-  title: 'Resources held by a client',
-  brief: () => 'a client held too much',
   explainsNothing: true,
   find: (facts) => {
     const windows = facts.nodes.flatMap((node) => hoardingWindows(facts, node));

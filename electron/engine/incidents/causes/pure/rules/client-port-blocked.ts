@@ -20,7 +20,7 @@ const symptomOf = [
   'cpuStarved',
   'addressChanged',
   'nameUnresolved',
-];
+] as const;
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 const openPort = (host: string) =>
@@ -54,8 +54,6 @@ const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (ho
 };
 
 export const clientPortBlocked: Cause = {
-  title: 'Client port blocked',
-  brief: (nodes) => `client port of ${nodes} blocked`,
   explainsNothing: true,
   needsFineSamples: true,
   find: (facts) => {

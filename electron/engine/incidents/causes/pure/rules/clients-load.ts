@@ -79,8 +79,6 @@ const bytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
   (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
 
 export const clientsLoad: Cause = {
-  title: 'Client load',
-  brief: () => 'heavy load from clients',
   needsFineSamples: true,
   find: (facts) => {
     // Summed over the cluster: clients that move from one node to another do not add load.

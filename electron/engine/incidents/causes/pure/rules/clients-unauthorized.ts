@@ -56,8 +56,6 @@ const refusals: readonly Refusal[] = [
 ];
 
 export const clientsUnauthorized: Cause = {
-  title: 'Clients not authorized',
-  brief: () => 'clients not authorized',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
   sign: (facts) =>

@@ -7,8 +7,6 @@ import { endingAt } from '../periods.ts';
 import { duration } from '../words.ts';
 
 export const clockStepped: Cause = {
-  title: 'Clock stepped',
-  brief: (nodes) => `clock of ${nodes} stepped`,
   explainsNothing: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>

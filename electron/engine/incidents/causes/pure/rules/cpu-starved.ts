@@ -41,8 +41,6 @@ function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: Samp
 const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * DENIED_RATIO;
 
 export const cpuStarved: Cause = {
-  title: 'CPU starved or stolen',
-  brief: (nodes) => `${nodes} starved of CPU`,
   needsFineSamples: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>
@@ -93,7 +91,8 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
   const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
-  const ownLoad = (median(episode.parts, clientBytes) ?? 0) >= LOADED_BYTES_PER_SECOND ? ['clientsLoad'] : [];
+  const ownLoad =
+    (median(episode.parts, clientBytes) ?? 0) >= LOADED_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
   const isStolen = (stolen ?? 0) >= STOLEN_RATIO;
   return {
     ...periodOf(episode),
@@ -123,6 +122,9 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
         `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
       ),
     ],
-    symptomOf: ['memoryPressure', ...(standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'])],
+    symptomOf: [
+      'memoryPressure',
+      ...(standsOut(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
+    ],
   };
 }

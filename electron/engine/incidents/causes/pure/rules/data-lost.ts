@@ -19,8 +19,6 @@ const protect = (node: NodeFacts) =>
   );
 
 export const dataLost: Cause = {
-  title: 'Data files lost or damaged',
-  brief: (nodes) => `data of ${nodes} lost or damaged`,
   find: (facts) => [
     ...endings(facts, { cause, mend: replace }),
     ...alarmed(facts, { cause, mend: protect, says: () => 'had lost files from its data directory' }),

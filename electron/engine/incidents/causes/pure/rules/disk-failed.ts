@@ -12,8 +12,6 @@ const mend = ({ name, hostName }: NodeFacts) =>
   );
 
 export const diskFailed: Cause = {
-  title: 'Disk or file system failed',
-  brief: (nodes) => `failed disk on ${nodes}`,
   find: (facts) => [
     ...endings(facts, { cause: 'diskFailed', mend }),
     ...alarmed(facts, { cause: 'diskFailed', mend, says: () => 'could not read back its log from its disk' }),

@@ -22,8 +22,6 @@ const mend = ({ hostName }: NodeFacts) =>
   });
 
 export const diskFull: Cause = {
-  title: 'Disk full',
-  brief: (nodes) => `full disk on ${nodes}`,
   find: (facts) => [
     ...endings(facts, { cause: 'diskFull', mend }),
     ...facts.nodes.flatMap((node) =>

@@ -3,8 +3,6 @@ import type { Cause } from '../cause.ts';
 import { endings, hasFailed, ifExitsAreKnown, readLog } from '../endings.ts';
 
 export const failed: Cause = {
-  title: 'Exited with an error',
-  brief: (nodes) => `${nodes} exited with an error`,
   find: (facts) => endings(facts, { cause: 'failed', mend: readLog }),
   isFoundAsAnother: hasFailed,
   against: (facts) => ifExitsAreKnown(facts, 'No node exited with an error.'),

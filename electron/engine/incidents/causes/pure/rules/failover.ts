@@ -5,8 +5,6 @@ import { leadersIn } from '../effect.ts';
 import { periodOf } from '../periods.ts';
 
 export const failover: Cause = {
-  title: 'Failover by an operator',
-  brief: () => 'failover by an operator',
   needsFineSamples: true,
   find: (facts) =>
     facts.acts

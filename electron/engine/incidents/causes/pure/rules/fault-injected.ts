@@ -13,8 +13,6 @@ import { namesOf } from '../words.ts';
 const CLOCK_DOUBT_MS = 250;
 
 export const faultInjected: Cause = {
-  title: 'Fault injected',
-  brief: () => 'injected fault',
   find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
   against: (facts) => {
     // A host holds pauses and packet faults, so the node does not record those of another console.

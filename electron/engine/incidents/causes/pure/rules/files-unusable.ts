@@ -11,8 +11,6 @@ const mend = (node: NodeFacts) =>
   });
 
 export const filesUnusable: Cause = {
-  title: 'Key or configuration unusable',
-  brief: (nodes) => `unusable key or configuration on ${nodes}`,
   find: (facts) => [
     ...endings(facts, { cause, mend }),
     ...alarmed(facts, { cause, mend, says: () => 'could not load its key or certificate file' }),

@@ -34,8 +34,6 @@ function earlyCompactions({ nodes }: IndexedFacts, period: Period) {
 }
 
 export const historyCompacted: Cause = {
-  title: 'History compacted too early',
-  brief: () => 'history compacted too early',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(failuresIn(facts), MAX_GAP_MS).flatMap((episode) => {

@@ -4,8 +4,6 @@ import type { Cause } from '../cause.ts';
 import { endings, hasFailed } from '../endings.ts';
 
 export const hostRestarted: Cause = {
-  title: 'Host restarted',
-  brief: (nodes) => `host of ${nodes} restarted`,
   find: (facts) =>
     endings(facts, {
       cause: 'hostRestarted',

@@ -4,8 +4,6 @@ import type { Cause } from '../cause.ts';
 import { endings, showLog } from '../endings.ts';
 
 export const killed: Cause = {
-  title: 'Killed',
-  brief: (nodes) => `${nodes} killed`,
   find: (facts) =>
     endings(facts, {
       cause: 'killed',

@@ -7,8 +7,6 @@ import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
 export const largePacketsLost: Cause = {
-  title: 'Large packets lost (MTU)',
-  brief: (nodes) => `large packets of ${nodes} lost`,
   losesRequests: true,
   find: (facts) =>
     interruptions(facts)

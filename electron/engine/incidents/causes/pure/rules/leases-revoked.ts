@@ -17,8 +17,6 @@ const RENEWAL_MS = 20_000;
 const countOf = ({ count }: { count: number }) => count;
 
 export const leasesRevoked: Cause = {
-  title: 'Leases revoked by another client',
-  brief: () => 'leases revoked by another client',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(conflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {

@@ -48,8 +48,6 @@ function silenceOf(link: LinkEpisode): Silence {
 }
 
 export const linkCut: Cause = {
-  title: 'Link cut or one-way',
-  brief: (nodes) => `network cut at ${nodes}`,
   find: (facts) =>
     interruptions(facts)
       .filter(({ cut, stuck }) => stuck.length === 0 && cut.some((link) => !isOnlyDelayed(link)))
@@ -72,7 +70,7 @@ export const linkCut: Cause = {
               `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
             ),
           ),
-          symptomOf: ['addressChanged', 'packetsCorrupted', ...(mayBeStarvation ? ['cpuStarved'] : [])],
+          symptomOf: ['addressChanged', 'packetsCorrupted', ...(mayBeStarvation ? (['cpuStarved'] as const) : [])],
         };
       }),
   isFoundAsAnother: hasFlaws,

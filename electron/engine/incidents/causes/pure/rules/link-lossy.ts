@@ -75,8 +75,6 @@ function lossyGroups(facts: IndexedFacts) {
 }
 
 export const linkLossy: Cause = {
-  title: 'Link lossy',
-  brief: (nodes) => `lossy network at ${nodes}`,
   losesRequests: true,
   find: (facts) =>
     lossyGroups(facts).map((group) => {

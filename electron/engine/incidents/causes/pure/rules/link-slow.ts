@@ -50,8 +50,6 @@ function slowLinks(facts: IndexedFacts) {
 }
 
 export const linkSlow: Cause = {
-  title: 'Link slow',
-  brief: (nodes) => `slow network at ${nodes}`,
   needsFineSamples: true,
   find: (facts) => {
     const slow = slowLinks(facts);

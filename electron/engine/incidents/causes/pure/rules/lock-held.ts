@@ -13,8 +13,6 @@ const MIN_ABANDONED_WAITS = 2;
 const MIN_HELD_MS = 12_000;
 
 export const lockHeld: Cause = {
-  title: 'Lock not released',
-  brief: () => 'a client kept a lock',
   explainsNothing: true,
   find: (facts) =>
     [...Map.groupBy(conflictsIn(facts, 'heldLock'), conflictKey).values()]

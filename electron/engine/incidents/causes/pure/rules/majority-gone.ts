@@ -7,8 +7,6 @@ import { during } from '../periods.ts';
 import { namesOf } from '../words.ts';
 
 export const majorityGone: Cause = {
-  title: 'Majority gone',
-  brief: () => 'majority of nodes gone',
   explainsNothing: true,
   find: (facts) =>
     withoutMajority(facts).map((period) => ({

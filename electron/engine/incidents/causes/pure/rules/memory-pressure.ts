@@ -28,8 +28,6 @@ const isStalled = ({ longestPauseMs, lateMs, spanMs }: Sample) =>
   (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * LATE_RATIO;
 
 export const memoryPressure: Cause = {
-  title: 'Memory pressure',
-  brief: (nodes) => `${nodes} short of memory`,
   find: (facts) => facts.nodes.flatMap(stallsOf),
   sign: signOfFullMemory,
   against: memoryInUse,

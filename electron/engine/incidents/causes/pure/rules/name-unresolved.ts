@@ -3,11 +3,9 @@ import type { Cause } from '../cause.ts';
 import { alarmed, endings, readLog } from '../endings.ts';
 import { ifLinksAreKnown } from '../links.ts';
 
-const ending = { cause: 'nameUnresolved', mend: readLog };
+const ending = { cause: 'nameUnresolved', mend: readLog } as const;
 
 export const nameUnresolved: Cause = {
-  title: 'Name not resolved',
-  brief: (nodes) => `name not resolved on ${nodes}`,
   find: (facts) => [
     ...endings(facts, ending),
     ...alarmed(facts, { ...ending, says: () => 'could not resolve a host name' }),

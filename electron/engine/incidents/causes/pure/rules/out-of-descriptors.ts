@@ -14,8 +14,6 @@ const mend = (node: NodeFacts) =>
   );
 
 export const outOfDescriptors: Cause = {
-  title: 'Out of file descriptors',
-  brief: (nodes) => `${nodes} out of file descriptors`,
   find: (facts) => [
     ...endings(facts, { cause, mend }),
     ...alarmed(facts, {

@@ -17,8 +17,6 @@ const mend = ({ name, hostName }: NodeFacts) =>
   );
 
 export const outOfMemory: Cause = {
-  title: 'Out of memory',
-  brief: (nodes) => `${nodes} out of memory`,
   find: (facts) =>
     endings(facts, { cause: 'outOfMemory', mend }).map((one) => ({
       ...one,

@@ -11,8 +11,6 @@ const APART_MS = 10_000;
 const LEAST_FINDINGS = 2;
 
 export const packetsCorrupted: Cause = {
-  title: 'Packets corrupted',
-  brief: (nodes) => `packets of ${nodes} corrupted`,
   losesRequests: true,
   find: (facts) => {
     const found = flawsOf(facts).flatMap((one) =>

@@ -12,11 +12,9 @@ import { duration } from '../words.ts';
 const SHORTEST_MS = 300;
 
 export const paused: Cause = {
-  title: 'Process paused',
-  brief: (nodes) => `${nodes} frozen`,
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
-    ...endings(facts, { cause: 'paused', mend }).map((one) => ({ ...one, symptomOf: ['memoryPressure'] })),
+    ...endings(facts, { cause: 'paused', mend }).map((one) => ({ ...one, symptomOf: ['memoryPressure'] as const })),
   ],
   sign: (facts) =>
     signAbove(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
@@ -58,7 +56,11 @@ function pastPauses(node: NodeFacts): Found[] {
             `${node.name} paused for ${duration(lengthOf(pause))}; within ${duration(sample.spanMs)} ${cpu}.`,
           ),
         ],
-        symptomOf: ['memoryPressure', 'cpuStarved', ...(isBusy ? ['snapshot', 'catchUp', 'clientsLoad'] : [])],
+        symptomOf: [
+          'memoryPressure',
+          'cpuStarved',
+          ...(isBusy ? (['snapshot', 'catchUp', 'clientsLoad'] as const) : []),
+        ],
       };
     });
 }

@@ -62,8 +62,6 @@ function clockBehind(nodes: readonly NodeFacts[]) {
 }
 
 export const peerRefused: Cause = {
-  title: 'Peer refused',
-  brief: (nodes) => `peer connections refused at ${nodes}`,
   find: (facts) =>
     episodesOf(refusalsOf(facts), 0).flatMap((episode) => {
       const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];

@@ -30,8 +30,6 @@ const WRITES = new Set(['KV/Put', 'KV/Txn']);
 const runbook = { kind: 'readRunbook', runbook: 'quota-reached' } as const;
 
 export const quotaReached: Cause = {
-  title: 'Quota reached',
-  brief: () => 'quota reached',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(

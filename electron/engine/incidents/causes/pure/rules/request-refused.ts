@@ -51,8 +51,6 @@ const refusals: readonly Refusal[] = [
 ];
 
 export const requestRefused: Cause = {
-  title: 'Requests refused',
-  brief: () => 'requests refused',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
   sign: (facts) =>

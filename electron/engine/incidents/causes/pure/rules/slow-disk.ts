@@ -51,8 +51,6 @@ const mend = ({ name, hostName }: NodeFacts) =>
   );
 
 export const slowDisk: Cause = {
-  title: 'Disk slow',
-  brief: (nodes) => `slow disk on ${nodes}`,
   find: (facts) => {
     const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
     const byNode = facts.nodes.map((node) =>
@@ -122,9 +120,11 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
-      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['memoryPressure', 'cpuStarved']),
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC
+        ? []
+        : (['memoryPressure', 'cpuStarved'] as const)),
       'diskFull',
-      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
+      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
 }

@@ -12,8 +12,6 @@ const RUNNING_MS = 15_000;
 const SLOW_COMMIT_MS = 50;
 
 export const snapshot: Cause = {
-  title: 'Snapshot',
-  brief: (nodes) => `snapshot on ${nodes}`,
   isRoutine: true,
   find: (facts) =>
     episodesOf(facts.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(

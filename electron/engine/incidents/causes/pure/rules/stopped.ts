@@ -14,8 +14,6 @@ const STOPPING = [
 ];
 
 export const stopped: Cause = {
-  title: 'Stopped on request',
-  brief: (nodes) => `${nodes} stopped on request`,
   find: (facts) =>
     endings(facts, {
       cause: 'stopped',

@@ -8,8 +8,6 @@ import { hearsay, type IndexedFacts, type NodeFacts } from '../facts.ts';
 import { contains, episodesOf, periodOf } from '../periods.ts';
 
 export const unheard: Cause = {
-  title: 'Silent for an unknown reason',
-  brief: (nodes) => `${nodes} silent, reason unknown`,
   explainsNothing: true,
   find: (facts) =>
     facts.nodes
