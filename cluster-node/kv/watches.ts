@@ -84,6 +84,11 @@ export class Watches {
     this.#parts = parts;
   }
 
+  /** The streams whose watchers are behind because the stream has no room. */
+  get blockedStreams(): object[] {
+    return [...this.#queueOfStream.keys()].filter((stream) => !this.#readyStreams.has(stream));
+  }
+
   get size(): number {
     return this.#places.size;
   }

@@ -1,4 +1,5 @@
 /** Connects the client port to its meter: which methods there are, and who a call comes from. */
+import type { Socket } from 'node:net';
 import { PROBE_HEADER } from '../../shared/contract/clients/client-calls.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
 import { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
@@ -26,7 +27,7 @@ export type BeginCall = (path: string, headers: RequestHeaders, caller: Caller) 
 export function countCalls(
   meter: ClientMeter,
   { methods, streams, conversations }: Record<'methods' | 'streams' | 'conversations', ReadonlyMap<string, unknown>>,
-): (connection: ClientConnection) => BeginCall {
+): (connection: ClientConnection, socket: Socket) => BeginCall {
   const add = (path: string, type: MethodType, isTimed: boolean) => {
     const method = meter.methods.get(path) ?? new MethodMeter(path, { type, isTimed });
     meter.methods.set(path, method);
@@ -36,12 +37,20 @@ export function countCalls(
   for (const path of streams.keys()) add(path, 'server_stream', false);
   for (const path of conversations.keys()) add(path, conversationTypes[path] ?? 'unary', false);
   const unknown = add(UNKNOWN_METHOD, 'unary', false);
-  return (connection) => (path, headers, caller) => {
-    const who = connection.identify(caller.loggedInUser());
-    const method = meter.methods.get(path) ?? unknown;
-    const isProbe = path === HEALTH_WATCH_PATH || (method.name === PROBED_METHOD && headers.has(PROBE_HEADER));
-    if (!isProbe) who.hasCalled = true;
-    if (method.name === RENEWAL_METHOD) connection.renewsLeases = true;
-    return new CountedCall(isProbe ? null : meter, method, who);
+  return (connection, socket) => {
+    let isUsed = false;
+    return (path, headers, caller) => {
+      const who = connection.identify(caller.loggedInUser());
+      const method = meter.methods.get(path) ?? unknown;
+      const isProbe = path === HEALTH_WATCH_PATH || (method.name === PROBED_METHOD && headers.has(PROBE_HEADER));
+      if (!isProbe) who.hasCalled = true;
+      if (!isProbe && !isUsed) {
+        isUsed = true;
+        meter.onEvent('openedConnections', { who, prefix: null });
+        socket.once('error', () => meter.onEvent('brokenConnections', { who, prefix: null }));
+      }
+      if (method.name === RENEWAL_METHOD) connection.renewsLeases = true;
+      return new CountedCall(isProbe ? null : meter, method, who);
+    };
   };
 }

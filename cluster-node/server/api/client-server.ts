@@ -23,6 +23,7 @@ import { Newcomers } from '../net/newcomers.ts';
 import { admission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
+import { ConversationCall } from './grpc-conversation.ts';
 import { countCalls } from './call-counting.ts';
 import { callersOn, needsLeader } from './caller.ts';
 import { watchExpiry } from './certificate-expiry.ts';
@@ -178,12 +179,16 @@ export function createClientServer(
   const countOn = countCalls(meter, methods);
   meter.queuedRequests = () => sharing.queuedRequests;
   meter.holdings = () => sumHoldings([...accounts.holdings(), ...sharing.leases.holdings()]);
+  meter.everySecond.add(() => {
+    for (const stream of port.watches.blockedStreams)
+      if (stream instanceof ConversationCall) stream.counted.note('watchLagSeconds');
+  });
   /** null: the connection is closed. */
   const partsOf = (socket: Socket) => {
     if (socket.destroyed) return null;
     const connection = openConnections.add(socket);
     if (connection.isWithinShare)
-      return { connection, callerOf: callersOn(socket, { port, tokens }), beginCall: countOn(connection) };
+      return { connection, callerOf: callersOn(socket, { port, tokens }), beginCall: countOn(connection, socket) };
     onRefused(addressOf(socket), 'overLimit');
     socket.destroy();
     return null;

@@ -1,11 +1,11 @@
 /** Records conflicts between clients over leases and locks, so that an explanation can name the responsible client. */
-import { type Client, identityOf, isConsole } from '../../shared/contract/clients/client-calls.ts';
+import { type Client, clientKey, identityOf, isConsole } from '../../shared/contract/clients/client-calls.ts';
 import { authorIn } from '../../shared/contract/clients/stamp.ts';
-import type { KeyValue } from '../../shared/contract/etcd/kv.ts';
+import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import type { NodePort } from './port.ts';
 
 /** null: the lease does not exist, or is not known to belong to a client. */
-export function leaseOwner({ machine }: NodePort, id: bigint): Client | null {
+export function leaseOwner({ machine }: Pick<NodePort, 'machine'>, id: bigint): Client | null {
   const text = machine.leases.get(id)?.grantor.author;
   const author = text ? authorIn(text) : null;
   return author?.kind === 'client'
@@ -18,8 +18,19 @@ export function noteRevocation({ meter }: NodePort, revoker: Client, owner: Clie
     meter.onConflict({ ...revoker, kind: 'revokedLease' });
 }
 
-export function noteAbandonedWait(port: NodePort, waiterLease: bigint, holder: KeyValue | null): void {
-  if (holder === null || holder.lease === waiterLease) return;
-  const owner = leaseOwner(port, holder.lease);
-  if (owner !== null) port.meter.onConflict({ ...owner, kind: 'heldLock', revision: Number(holder.createRevision) });
+/** How many keys the lease has, and the prefix of the first. */
+export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
+  const keys = machine.leases.get(id)?.keys;
+  const [first] = keys ?? [];
+  return { count: keys?.size ?? 0, prefix: first === undefined ? null : prefixOfKey(Buffer.from(first, 'latin1')) };
+}
+
+/** Call it before the end of the lease is proposed, and the result afterwards. A renewal may still save the lease. */
+export function expiryNote(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
+  const { prefix } = leasedKeys(port, id);
+  const client = prefix === null ? null : leaseOwner(port, id);
+  return () => {
+    if (client !== null && port.machine.leases.get(id) === undefined)
+      port.meter.onEvent('expiredLeases', { who: { client, key: clientKey(client) }, prefix });
+  };
 }

@@ -13,6 +13,7 @@ import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import { decodeRequest, explain, fail, Headers, unary, withRequestBytes } from './calls.ts';
 import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import { noteTransaction } from './lock-waits.ts';
 import type { NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 import { refuseWhileUpgrading } from './upgrading.ts';
@@ -87,7 +88,10 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     call.counted.isWrite = !isReadOnly(request);
     if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, withRequestBytes(call, bytes.length), responseOf('txn'));
-      return changed.then((response) => encodeMessage(pb.TxnResponse, response));
+      return changed.then((response) => {
+        noteTransaction(port, call.counted, { request, response });
+        return encodeMessage(pb.TxnResponse, response);
+      });
     }
     const flaw = checkTxn(request, maxTxnOps);
     if (flaw) fail(flaw);
@@ -109,7 +113,11 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     [
       '/etcdserverpb.KV/DeleteRange',
       unary({ request: pb.DeleteRangeRequest, response: pb.DeleteRangeResponse }, (request, call) =>
-        change({ kind: 'deleteRange', request }, about(call, request.key), responseOf('deleteRange')),
+        change({ kind: 'deleteRange', request }, about(call, request.key), (result) => {
+          const response = responseOf('deleteRange')(result);
+          call.counted.note('deletedKeys', Number(response.deleted));
+          return response;
+        }),
       ),
     ],
     ['/etcdserverpb.KV/Txn', txn],

@@ -10,7 +10,7 @@ import { checkOperation } from '../../kv/check.ts';
 import type { Operation } from '../../kv/command.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import { decodeRequest, explain, fail, Headers, tryAnotherNode, unary } from './calls.ts';
-import { leaseOwner, noteRevocation } from './conflicts.ts';
+import { leasedKeys, leaseOwner, noteRevocation } from './conflicts.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
@@ -48,8 +48,10 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
 
   const revoke = async (request: pb.LeaseRevokeRequest, call: Call): Promise<pb.LeaseRevokeResponse> => {
     const owner = leaseOwner(port, request.ID);
+    const { count, prefix } = leasedKeys(port, request.ID);
     const result = await change({ kind: 'leaseRevoke', request }, call);
     noteRevocation(port, call.counted.who.client, owner);
+    port.meter.onEvent('deletedKeys', { who: call.counted.who, prefix }, count);
     if (result.kind !== 'leaseRevoke') throw new Error(`a revocation was answered with the result of a ${result.kind}`);
     return headers.complete(result.response);
   };

@@ -10,10 +10,10 @@ import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { grpcCode } from '../../kv/errors.ts';
 import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
-import { noteAbandonedWait } from './conflicts.ts';
 import type { FairSharing } from './fair-sharing.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { LockQueue } from './lock-queue.ts';
+import { LockWaits } from './lock-waits.ts';
 import { oneRequest, patient } from './patient-call.ts';
 import type { NodePort } from './port.ts';
 
@@ -27,6 +27,7 @@ export function lockMethods(
   sharing: FairSharing,
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
+  const waits = new LockWaits(port);
   const queueOf: QueueOf = (caller, { counted }) => new LockQueue(port, caller, { maxRequestBytes, call: counted });
   return [
     [
@@ -37,10 +38,10 @@ export function lockMethods(
         async ({ name, lease }, caller, call) => {
           if (lease === 0n) sharing.checkLeaseShare(call.counted);
           const queue = queueOf(caller, call);
-          const { key } = await queue.enter({ name, lease }, call.signal, call.onWait).catch((error: unknown) => {
-            if (call.signal.aborted) noteAbandonedWait(port, lease, queue.first(name));
-            throw error;
-          });
+          const endWait = waits.begin(call.counted.who, name);
+          const { key } = await queue
+            .enter({ name, lease }, call.signal, call.onWait)
+            .finally(() => endWait(call.signal.aborted));
           return { header: headers.now(), key };
         },
       ),

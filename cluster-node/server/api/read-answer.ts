@@ -57,6 +57,7 @@ export function answerRange(parts: ReadParts, request: RangeRequest): Answer | P
   // Most reads ask for one key, and need neither steps nor a view of the store.
   const result = parts.machine.range(request);
   if (result.kind === 'error') fail(result.error);
+  if (result.response.count === 0n) parts.call.counted.note('emptyReads');
   if (!parts.call.keepAnswer(pairsBytes(result.response.kvs))) fail(etcdErrors.tooManyRequests);
   return encodeMessage(RangeResponse, parts.headers.complete(result.response));
 }
@@ -76,6 +77,7 @@ function* answerInSteps({ machine, headers, call }: ReadParts, begin: (reading: 
   try {
     const read = yield* begin(reading);
     if (read.kind === 'error') fail(read.error);
+    if (read.kind === 'range' && read.count === 0) call.counted.note('emptyReads');
     const writer = new AnswerWriter(reading, keep);
     yield* writer.measure(read);
     answer = writer.answer(read, headers.at(BigInt(reading.revision)), call.counted.who);

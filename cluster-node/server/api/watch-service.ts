@@ -15,6 +15,7 @@ import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
 import { decodeRequest, Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { HeldEvents, isWorthHolding, type Recipient } from './held-events.ts';
+import { LockWaits } from './lock-waits.ts';
 import type { NodePort } from './port.ts';
 import { EventBatches, type EventOptions, emptyResponse, RESPONSE_BYTES } from './watch-events.ts';
 
@@ -45,10 +46,11 @@ export function watchMethods(
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const batches = new EventBatches(headers);
+  const lockWaits = new LockWaits(port);
   return [
     [
       '/etcdserverpb.Watch/Watch',
-      (speaker) => new WatchStream({ port, headers, batches, speaker, progressMs, admits }),
+      (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, admits }),
     ],
   ];
 }
@@ -57,6 +59,7 @@ interface WatchStreamParts {
   readonly port: NodePort;
   readonly headers: Headers;
   readonly batches: EventBatches;
+  readonly lockWaits: LockWaits;
   readonly speaker: Speaker;
   readonly progressMs: number;
   readonly admits: Admits;
@@ -107,6 +110,7 @@ class WatchStream implements Conversation {
     for (const watcher of this.#watchers.values()) {
       this.#parts.port.watches.remove(watcher);
       this.#parts.held.drop(watcher);
+      watcher.endLockWait?.();
     }
     this.#parts.speaker.counted.addWatches(-this.#watchers.size);
     this.#watchers.clear();
@@ -140,6 +144,7 @@ class WatchStream implements Conversation {
     countRequest(speaker, prefix, null);
     this.#watchers.set(watchId, watcher);
     speaker.counted.addWatches(1);
+    watcher.endLockWait = this.#parts.lockWaits.onWatch(speaker.counted.who, watcher.range);
     this.#say({ watchId, created: true });
     // That may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
@@ -178,6 +183,7 @@ class WatchStream implements Conversation {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined) return;
     this.#watchers.delete(watchId);
+    watcher.endLockWait?.();
     this.#parts.speaker.counted.addWatches(-1);
     this.#parts.port.watches.remove(watcher);
     this.#parts.held.drop(watcher);
@@ -235,6 +241,7 @@ interface WatcherParts extends EventOptions {
 }
 
 class StreamWatcher implements Watcher, Recipient {
+  endLockWait: (() => void) | null = null;
   readonly #stream: StreamParts;
   readonly #parts: WatcherParts;
   readonly #encodedId: Uint8Array;

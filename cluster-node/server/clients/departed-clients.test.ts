@@ -54,7 +54,7 @@ function nodeOver(lone = new LoneCore()) {
   });
   const call = () =>
     new CountedCall(
-      { nowMs, count: nothing },
+      { onEvent: () => {}, nowMs, count: nothing },
       new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true }),
       who,
     );

@@ -1,4 +1,5 @@
 /** Ends expired leases: the leader proposes their end. */
+import { expiryNote } from '../api/conflicts.ts';
 import type { NodePort } from '../api/port.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../shared/contract/calls/member-call.ts';
@@ -16,12 +17,12 @@ interface WardenParts {
 
 export class LeaseWarden {
   readonly clock = new LeaseClock();
-  readonly #port: Pick<NodePort, 'machine' | 'propose'>;
+  readonly #port: Pick<NodePort, 'machine' | 'meter' | 'propose'>;
   readonly #parts: WardenParts;
   #isProposing = false;
   #toldAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(port: Pick<NodePort, 'machine' | 'propose'>, parts: WardenParts) {
+  constructor(port: Pick<NodePort, 'machine' | 'meter' | 'propose'>, parts: WardenParts) {
     this.#parts = parts;
     this.#port = port;
   }
@@ -37,9 +38,11 @@ export class LeaseWarden {
     }
     if (ended.length === 0 || this.#isProposing || !leads()) return;
     this.#isProposing = true;
+    const notes = ended.map(({ id }) => expiryNote(this.#port, id));
     // A failed proposal is repeated after the next check.
     void this.#port
       .propose({ kind: 'leaseEnd', request: ended }, PROPOSAL_MS)
+      .then(() => notes.forEach((note) => note()))
       .catch(() => {})
       .finally(() => {
         this.#isProposing = false;

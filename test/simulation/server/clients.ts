@@ -171,7 +171,11 @@ export class ServerClients {
   }
 
   #begin(): CountedCall {
-    return new CountedCall({ nowMs: () => this.#world.nowMs, count: () => undefined }, this.#meter, NO_CLIENT);
+    return new CountedCall(
+      { nowMs: () => this.#world.nowMs, onEvent: () => undefined, count: () => undefined },
+      this.#meter,
+      NO_CLIENT,
+    );
   }
 
   async #call({ methods }: ServerProcess, { path, request }: Message, counted: CountedCall): Promise<Uint8Array> {

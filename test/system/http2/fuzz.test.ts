@@ -172,6 +172,7 @@ test('damaged conversations do no harm', async () => {
       ),
     beginCall: countCalls(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
       new ClientConnection(new Socket(), new ClientAccounts({ connections: 1, bytes: 0, lastingBytes: 0 }), 0),
+      new Socket(),
     ),
     connection: { current: { budget, lasting: budget, turns: new Turns(new TalkTime()) } },
   };

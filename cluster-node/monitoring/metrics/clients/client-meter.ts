@@ -1,4 +1,5 @@
 /** Counts what happens at the client port: for samples, the flight recorder, Prometheus, and the lists of who called. */
+import { type ClientEventKind, clientEventKinds } from '../../../shared/contract/clients/client-events.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import type { Latency } from '../../../shared/contract/calls/sample.ts';
 import {
@@ -23,7 +24,7 @@ import {
   topOf,
 } from '../../../shared/contract/clients/traffic.ts';
 import { LatencyWindow } from '../latency.ts';
-import type { CallSink, CountedCall } from './counted-call.ts';
+import type { CallSink, CountedCall, EventSubject } from './counted-call.ts';
 import { Standing, UsageCounter } from './counter.ts';
 import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WriteWatch } from './failure-series.ts';
 import { Lockouts } from './lockouts.ts';
@@ -54,6 +55,8 @@ export class ClientMeter implements CallSink {
   holdings: () => Holding[] = () => [];
   /** The requests that wait for their client's turn. The server sets it. */
   queuedRequests = () => 0;
+  /** These count the waits that are in progress when a second ends. */
+  readonly everySecond = new Set<() => void>();
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly #total = new UsageCounter();
@@ -66,6 +69,7 @@ export class ClientMeter implements CallSink {
   readonly #forRecorder = new LatencyWindow();
   /** The totals at the beginning of each recent second, oldest first. */
   #seconds: Totals[] = [this.totals()];
+  #events: Counts<ClientEventKind> = {};
   #secondBeganAtMs: number;
   #window: TrafficWindow;
   #listedAtMs = -Infinity;
@@ -107,6 +111,12 @@ export class ClientMeter implements CallSink {
     method.durations.record(tookMs);
     this.#forSample.record(tookMs);
     this.#forRecorder.record(tookMs);
+  }
+
+  onEvent(kind: ClientEventKind, subject: EventSubject, count = 1): void {
+    if (count === 0 || isConsole(subject.who.client)) return;
+    this.#events[kind] = (this.#events[kind] ?? 0) + count;
+    this.#window.addEvent(kind, subject, count);
   }
 
   onConflict(conflict: Omit<Conflict, 'count'>): void {
@@ -163,6 +173,7 @@ export class ClientMeter implements CallSink {
 
   /** Call it once a second. Returns the recorder's figures, and every fifth time the lists unless they are empty. */
   endSecond() {
+    for (const countWaits of this.everySecond) countWaits();
     const nowMs = this.nowMs();
     const total = this.totals();
     const { calls, refusedHandshakes, ...bytes } = since(this.#seconds.at(-1) ?? total, total);
@@ -171,12 +182,14 @@ export class ClientMeter implements CallSink {
     const figures = {
       ...named(outcomeNames, calls, 'Calls'),
       ...named(refusalNames, refusedHandshakes, 'Handshakes'),
+      ...named(clientEventKinds, this.#events, ''),
       ...bytes,
       callP50Ms: p50Ms,
       callP99Ms: p99Ms,
       connections: this.connections,
       ...this.#clientsSince(this.#secondBeganAtMs),
     };
+    this.#events = {};
     this.#secondBeganAtMs = nowMs;
     return { figures, traffic: nowMs - this.#window.beganAtMs < WINDOW_MS ? null : this.#endWindow(nowMs) };
   }

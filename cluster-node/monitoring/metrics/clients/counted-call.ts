@@ -1,4 +1,5 @@
 /** One call, from its headers to its end. The transport and the method say what happens, and the meter counts it. */
+import type { ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import type { CallOutcome, Client } from '../../../shared/contract/clients/client-calls.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../../kv/errors.ts';
 import { WRITES } from './failure-series.ts';
@@ -18,7 +19,11 @@ export interface KeyedClient {
   watches?: number;
 }
 
+/** The client and the keys that an event is about. */
+export type EventSubject = Pick<CountedCall, 'who' | 'prefix'>;
+
 export interface CallSink {
+  onEvent(kind: ClientEventKind, subject: EventSubject, count?: number): void;
   nowMs(): number;
   /** Adds the call's bytes, and its outcome unless that is null. */
   count(call: CountedCall, outcome: CallOutcome | null, nowMs: number): void;
@@ -82,6 +87,10 @@ export class CountedCall {
     this.isLimited = this.isCompacted = false;
   }
 
+  note(kind: ClientEventKind, count = 1): void {
+    this.#sink?.onEvent(kind, this, count);
+  }
+
   /** Negative for watches that have ended. */
   addWatches(count: number): void {
     if (this.who.watches !== undefined) this.who.watches += count;
@@ -105,6 +114,7 @@ export class CountedCall {
     if (this.#sink === null) return;
     const waitedMs = this.#sink.nowMs() - this.startedAtMs;
     const isLate = this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs);
+    if (this.method.isTimed) this.note('abandonedCalls');
     this.departure = isLate ? 'timedOut' : 'cancelled';
     this.#end(isLate ? grpcCode.deadlineExceeded : grpcCode.cancelled, this.departure);
     this.onDeparture?.(this.proposal);

@@ -1,4 +1,5 @@
 /** The lists of a few seconds. Their size is bounded, whatever clients do. */
+import type { ClientEvent, ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import {
   type CallOutcome,
   type Client,
@@ -15,12 +16,14 @@ import {
   ranked,
   type Traffic,
 } from '../../../shared/contract/clients/traffic.ts';
-import type { CountedCall, KeyedClient } from './counted-call.ts';
+import type { CountedCall, EventSubject, KeyedClient } from './counted-call.ts';
 import { Standing, UsageCounter } from './counter.ts';
 
 /** Further clients and prefixes share one row. */
 export const MOST_ROWS = 256;
 const MOST_REQUESTS = 10;
+/** For each client and kind of event. Further prefixes share one row. */
+const MAX_EVENT_PREFIXES = 8;
 
 const everybodyElse: Client = { address: '', certificate: null, user: null };
 const others: KeyedClient = { key: clientKey(everybodyElse), client: everybodyElse };
@@ -29,6 +32,7 @@ class ClientCounter extends UsageCounter {
   readonly refusedHandshakes: HandshakeCounts = {};
   lastFailure: ClientUsage['lastFailure'] = null;
   compactions: Compactions | null = null;
+  readonly events: { [kind in ClientEventKind]?: Map<string | null, ClientEvent> } = {};
   readonly client: Client;
   readonly standing: Standing;
 
@@ -122,10 +126,21 @@ export class TrafficWindow {
     return client;
   }
 
+  addEvent(kind: ClientEventKind, subject: EventSubject, count: number): void {
+    const { events, client } = this.client(subject.who);
+    const rows = (events[kind] ??= new Map<string | null, ClientEvent>());
+    const prefix = rows.size < MAX_EVENT_PREFIXES || rows.has(subject.prefix) ? subject.prefix : null;
+    const row = rows.get(prefix);
+    if (row === undefined) rows.set(prefix, { ...client, kind, prefix, count });
+    else row.count += count;
+  }
+
   addConflict(conflict: Conflict): void {
     const key = conflictKey(conflict);
     const count = this.#conflicts.get(key)?.count ?? 0;
-    if (count > 0 || this.#conflicts.size < MOST_ROWS)
+    // A busy lock has many holders, which must leave room for the other kinds.
+    const maxRows = conflict.kind === 'heldLock' ? MOST_ROWS : 2 * MOST_ROWS;
+    if (count > 0 || this.#conflicts.size < maxRows)
       this.#conflicts.set(key, { ...conflict, count: count + conflict.count });
   }
 
@@ -150,6 +165,9 @@ export class TrafficWindow {
       largest: this.#largest.read(nowMs),
       compactions: [...this.#clients.values()].flatMap(({ compactions }) => compactions ?? []),
       conflicts: [...this.#conflicts.values()],
+      events: [...this.#clients.values()]
+        .flatMap(({ events }) => Object.values(events))
+        .flatMap((rows) => Array.from(rows.values(), (row) => ({ ...row }))),
       compactedCalls: this.#compactedCalls,
     };
   }

@@ -125,6 +125,18 @@ export const nodeFigures = {
   revision: 'last',
   /** Total time that tasks in the node's parent control group have waited for memory. It continues across restarts. */
   memoryWaitTotalMs: 'last',
+  // The totals of client-events.ts, without consoles.
+  failedComparisons: 'sum',
+  abandonedCalls: 'sum',
+  emptyReads: 'sum',
+  busyLocks: 'sum',
+  lockWaitSeconds: 'sum',
+  abandonedLockWaits: 'sum',
+  watchLagSeconds: 'sum',
+  expiredLeases: 'sum',
+  deletedKeys: 'sum',
+  openedConnections: 'sum',
+  brokenConnections: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -13,6 +13,7 @@ import {
   type Usage,
   usageSchema,
 } from './client-calls.ts';
+import { type ClientEvent, clientEventKey, clientEventSchema } from './client-events.ts';
 import { holdingSchema, peakHoldings, sumHoldings, topHoldings } from './holdings.ts';
 
 /**
@@ -60,12 +61,14 @@ export type Compactions = z.infer<typeof compactionsSchema>;
 const conflictSchema = clientSchema.extend({
   /**
    * `revokedLease`: it revoked a lease of another application. `lostLease`: it tried to renew a lease that had ended.
-   * `heldLock`: it held a lock when another client gave up waiting.
+   * `heldLock`: it held a lock that another client tried to take, waited for, or gave up on.
    */
   kind: z.enum(['revokedLease', 'lostLease', 'heldLock']),
   count: z.number(),
   /** For `heldLock`, the revision that created the holder's key. It identifies one acquisition. */
   revision: z.number().optional(),
+  /** For `heldLock`, the prefix of the lock. */
+  prefix: prefixSchema.optional(),
 });
 export type Conflict = z.infer<typeof conflictSchema>;
 export const conflictKey = (row: Conflict) => `${row.kind} ${row.revision} ${clientKey(row)}`;
@@ -85,6 +88,8 @@ export const trafficSchema = trafficListsSchema.extend({
   compactedCalls: z.number().optional(),
   /** Missing in the same cases. */
   conflicts: z.array(conflictSchema).optional(),
+  /** Missing in the same cases. */
+  events: z.array(clientEventSchema).optional(),
 });
 export type Traffic = z.infer<typeof trafficSchema>;
 
@@ -157,9 +162,15 @@ export function mergeCompactions(rows: readonly Compactions[]): Compactions[] {
   return ranked(merged(rows, clientKey, add), ({ count }) => count);
 }
 
+export const mergeConflicts = (rows: readonly Conflict[], most = Infinity) => mergeKinds(rows, conflictKey, most);
+
 /** Keeps the `most` most frequent rows of each kind. */
-export function mergeConflicts(rows: readonly Conflict[], most = Infinity): Conflict[] {
-  const sums = merged(rows, conflictKey, (a, b) => ({ ...a, count: a.count + b.count }));
+function mergeKinds<Row extends Conflict | ClientEvent>(
+  rows: readonly Row[],
+  keyOf: (row: Row) => string,
+  most: number,
+): Row[] {
+  const sums = merged(rows, keyOf, (a, b) => ({ ...a, count: a.count + b.count }));
   const byKind = Map.groupBy(sums, ({ kind }) => kind);
   return [...byKind.values()].flatMap((same) => ranked(same, ({ count }) => count).slice(0, most));
 }
@@ -191,6 +202,7 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
   const prefixes = parts.flatMap((part) => part.prefixes);
   const compactions = mergeCompactions(parts.flatMap((part) => part.compactions ?? [])).slice(0, most);
   const conflicts = parts.flatMap((part) => part.conflicts ?? []);
+  const events = parts.flatMap((part) => part.events ?? []);
   const compactedCalls = parts.reduce((sum, part) => sum + (part.compactedCalls ?? 0), 0);
   return {
     atUnixMs,
@@ -208,6 +220,7 @@ export function mergeTraffic(parts: readonly Traffic[], most: number): Traffic {
     largest: worstOf(requests('largest'), bytesOf).slice(0, most),
     ...(compactions.length > 0 && { compactions }),
     ...(conflicts.length > 0 && { conflicts: mergeConflicts(conflicts, most) }),
+    ...(events.length > 0 && { events: mergeKinds(events, clientEventKey, most) }),
     ...(compactedCalls > 0 && { compactedCalls }),
     ...(parts.some(({ holdings }) => holdings) && { holdings: topHoldings(peakHoldings(holdingsIn(parts)), most) }),
   };

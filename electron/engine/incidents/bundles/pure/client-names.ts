@@ -28,6 +28,7 @@ export function withoutClientNames(facts: Facts): Facts {
     ...(traffic.holdings && { holdings: traffic.holdings.map(disguised) }),
     ...(traffic.compactions && { compactions: traffic.compactions.map(disguised) }),
     ...(traffic.conflicts && { conflicts: traffic.conflicts.map(disguised) }),
+    ...(traffic.events && { events: traffic.events.map(disguised) }),
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });

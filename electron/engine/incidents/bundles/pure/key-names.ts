@@ -5,7 +5,7 @@ import type { Facts } from '../../../../contract/causes.ts';
 
 export function withoutKeyNames(facts: Facts): Facts {
   const given = new Map<string, string>();
-  const disguised = <Row extends { readonly prefix: string | null }>(row: Row): Row => {
+  const disguised = <Row extends { readonly prefix?: string | null | undefined }>(row: Row): Row => {
     if (!row.prefix) return row;
     const prefix = given.get(row.prefix) ?? `prefix-${given.size + 1}/`;
     given.set(row.prefix, prefix);
@@ -14,6 +14,8 @@ export function withoutKeyNames(facts: Facts): Facts {
   const clean = (traffic: Traffic): Traffic => ({
     ...traffic,
     prefixes: traffic.prefixes.map(disguised),
+    ...(traffic.conflicts && { conflicts: traffic.conflicts.map(disguised) }),
+    ...(traffic.events && { events: traffic.events.map(disguised) }),
     slowest: traffic.slowest.map(disguised),
     largest: traffic.largest.map(disguised),
   });
