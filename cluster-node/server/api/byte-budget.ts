@@ -65,6 +65,10 @@ export class ByteAccount {
     this.#budget = budget;
   }
 
+  get takenBytes(): number {
+    return this.#taken;
+  }
+
   /** More than half of the budget is free. */
   get isAmple(): boolean {
     return this.#budget.usedRatio < 0.5;

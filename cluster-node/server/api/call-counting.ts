@@ -9,6 +9,10 @@ import type { ClientConnection } from './client-connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
 export const RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
+/** The conversations that give up a lock or a leadership. */
+const RELEASE_METHODS = new Set(['Lock/Unlock', 'Election/Resign']);
+/** Neither a block nor a shortage of memory stops these conversations, because locks and leases depend on them. */
+export const isEssential = ({ name }: MethodMeter) => name === RENEWAL_METHOD || RELEASE_METHODS.has(name);
 /** A client's library opens this stream by itself, so it counts as a probe. */
 export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The header hides no other call. */
@@ -43,6 +47,7 @@ export function countCalls(
       const who = connection.identify(caller.loggedInUser());
       const method = meter.methods.get(path) ?? unknown;
       const isProbe = path === HEALTH_WATCH_PATH || (method.name === PROBED_METHOD && headers.has(PROBE_HEADER));
+      if (!isProbe && !connection.isInUse) connection.noteCall(method);
       if (!isProbe) who.hasCalled = true;
       if (!isProbe && !isUsed) {
         isUsed = true;

@@ -1,6 +1,7 @@
 /** Accounts for what each connected client holds, and gives it its share of connections, memory and processing time. */
 import { applicationOf, type Client, clientKey, isConsole } from '../../shared/contract/clients/client-calls.ts';
 import type { Holding, Resource } from '../../shared/contract/clients/holdings.ts';
+import { hasApiServerName } from '../../shared/contract/clients/kubernetes.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { FairBudget } from './fair-budget.ts';
 import { TalkTime, Turns } from './turns.ts';
@@ -40,7 +41,9 @@ export interface ClientAccount extends KeyedClient {
   references: number;
   /** The connections whose latest request was this client's. */
   connections: number;
+  connectionsInUse: number;
   watches: number;
+  isKubernetes: boolean;
   /** It has sent a request other than a probe. */
   hasCalled: boolean;
 }
@@ -82,11 +85,19 @@ export class ClientAccounts {
       const allConnections = same.reduce((sum, { connections }) => sum + connections, 0);
       const maxConnections = Math.max(MIN_EXCESSIVE_CONNECTIONS, EXCESSIVE_RATIO * this.#capacities.connections);
       return same.map((account) => {
-        const { client, connections, watches, share } = account;
+        const { client, connections, connectionsInUse, watches, share, isKubernetes } = account;
         const excessive = this.#excessiveMemory(account);
         // A fleet with a few connections from each host is no leak.
         if (allConnections > maxConnections && connections >= MIN_EXCESSIVE_CONNECTIONS) excessive.push('connections');
-        const row = { ...client, connections, watches, leases: 0, bufferedBytes: bufferedBytesOf(share) };
+        const row = {
+          ...client,
+          connections,
+          connectionsInUse,
+          watches,
+          leases: 0,
+          bufferedBytes: bufferedBytesOf(share),
+          ...(isKubernetes && { isKubernetes }),
+        };
         return excessive.length === 0 || isConsole(client) ? row : { ...row, excessive };
       });
     });
@@ -107,7 +118,9 @@ export class ClientAccounts {
     this.#applications.set(name, application);
     application.accounts += 1;
     const share = partOf(application.share);
-    const account = { ...who, application, share, references: 0, connections: 0, watches: 0, hasCalled: false };
+    const counts = { references: 0, connections: 0, connectionsInUse: 0, watches: 0 };
+    const isKubernetes = hasApiServerName(who.client);
+    const account = { ...who, application, share, ...counts, isKubernetes, hasCalled: false };
     this.#accounts.set(who.key, account);
     return account;
   }

@@ -10,6 +10,9 @@ import { Turns } from './turns.ts';
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const LASTING_SHARE = 0.5;
 
+/** A leaked connection has usually carried a login and one request. */
+const MAX_CALLS_OF_UNUSED = 2;
+
 /** What the requests of one client on one connection draw from. */
 export interface Allowance {
   /** For memory that a stream holds until it is closed. */
@@ -26,13 +29,17 @@ export class ClientConnection {
   /** Belongs to the client that sent the latest request. */
   current: Binding;
   renewsLeases = false;
+  /** It has been reused, or has carried a watch or another long call. */
+  isInUse = false;
   /** False if its client has used up its share of the connections. */
   readonly isWithinShare: boolean;
   readonly #accounts: ClientAccounts;
   readonly #maxBytes: number;
   readonly #origin: Omit<Client, 'user'>;
   readonly #bindings = new Map<string | null, Binding>();
+  readonly #connectionShare: Budget;
   #user: string | null = null;
+  #calls = 0;
 
   constructor(socket: Socket, accounts: ClientAccounts, maxBytes: number) {
     this.#accounts = accounts;
@@ -40,25 +47,44 @@ export class ClientConnection {
     this.#origin = { address: addressOf(socket), certificate: commonNameOf(socket).slice(0, MOST_NAME_LENGTH) || null };
     this.current = this.#bind(null);
     const { share, client } = this.current.account;
+    this.#connectionShare = share.connections;
     const isCharged = !isConsole(client) && share.connections.take(1);
     this.isWithinShare = isCharged || isConsole(client);
-    this.current.account.connections += 1;
+    this.#count(1);
     socket.once('close', () => {
       if (isCharged) share.connections.give(1);
-      this.current.account.connections -= 1;
+      this.#count(-1);
       for (const { account } of this.#bindings.values()) accounts.release(account);
     });
+  }
+
+  /** Few of the node's connections are free, and this client holds many. */
+  get areConnectionsScarce(): boolean {
+    return this.#connectionShare.isScarce;
+  }
+
+  /** Call it after `identify`, until the connection `isInUse`. */
+  noteCall({ isTimed }: { readonly isTimed: boolean }): void {
+    if (isTimed && ++this.#calls <= MAX_CALLS_OF_UNUSED) return;
+    this.isInUse = true;
+    this.current.account.connectionsInUse += 1;
   }
 
   /** Call it at the start of each request. */
   identify(user: string | null): ClientAccount {
     if (user !== this.#user) {
       this.#user = user;
-      this.current.account.connections -= 1;
+      this.#count(-1);
       this.current = this.#bindings.get(user) ?? this.#bind(user);
-      this.current.account.connections += 1;
+      this.#count(1);
     }
     return this.current.account;
+  }
+
+  #count(change: 1 | -1): void {
+    const { account } = this.current;
+    account.connections += change;
+    if (this.isInUse) account.connectionsInUse += change;
   }
 
   #bind(user: string | null): Binding {

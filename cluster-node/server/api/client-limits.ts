@@ -6,6 +6,7 @@ import { type Client, isConsole, selectorsOf } from '../../shared/contract/clien
 import {
   type ActiveLimit,
   type AgedOrders,
+  LIMIT_EFFECT_SECONDS,
   type LimitOrder,
   MAX_CLIENT_LIMITS,
   MAX_LIMIT_TTL_MS,
@@ -20,6 +21,10 @@ interface Limit {
   /** A token bucket that holds the requests of one second. */
   tokens: number;
   filledAtMs: number;
+  /** Its next tokens belong to delayed requests, which new requests must not overtake. */
+  isReserved: boolean;
+  readonly delayed: RecentCount;
+  readonly failed: RecentCount;
   isInUse: boolean;
   /** When each peer has last used it, by member slot. */
   readonly peers: Map<number, number>;
@@ -53,8 +58,9 @@ export class ClientLimits {
     );
     if (news.length === 0) return false;
     for (const { ageMs, ...order } of news) {
-      const bucket = { tokens: order.rate, filledAtMs: nowMs, isInUse: false, peers: new Map() };
-      this.#limits.set(order.client, { order, setAtMs: nowMs - ageMs, ...bucket });
+      const bucket = { tokens: order.rate, filledAtMs: nowMs, isReserved: false, isInUse: false, peers: new Map() };
+      const counts = { delayed: new RecentCount(), failed: new RecentCount() };
+      this.#limits.set(order.client, { order, setAtMs: nowMs - ageMs, ...bucket, ...counts });
     }
     const all = [...this.#limits.values()];
     const ended = all.filter((limit) => endOf(limit) <= nowMs).sort((a, b) => b.order.version - a.order.version);
@@ -77,14 +83,46 @@ export class ClientLimits {
       .filter(({ remainingMs }) => remainingMs > 0);
   }
 
-  /** Counts one request, unless a limit refuses it. */
+  /** The active limits, with what they have recently done at this node. */
+  report(): ActiveLimit[] {
+    const nowMs = this.#nowMs();
+    return this.active().map((active) => {
+      const limit = this.#limits.get(active.client);
+      return { ...active, delayed: limit?.delayed.read(nowMs), failed: limit?.failed.read(nowMs) };
+    });
+  }
+
+  appliesTo(client: Client, nowMs = this.#nowMs()): boolean {
+    return nowMs < this.#lastEndMs && this.#limitsOf(client, nowMs).length > 0;
+  }
+
+  /** Counts one request, unless it exceeds a limit. */
   admits(client: Client, nowMs = this.#nowMs()): boolean {
     if (nowMs >= this.#lastEndMs) return true;
     const limits = this.#limitsOf(client, nowMs);
     for (const limit of limits) refill(limit, nowMs);
-    if (limits.some(({ tokens }) => tokens < 1)) return false;
+    if (limits.some(isExhausted)) return false;
     for (const limit of limits) limit.tokens -= 1;
     return true;
+  }
+
+  /** Keeps the tokens that this client is waiting for, until `clearReservations`. */
+  reserve(client: Client): void {
+    for (const limit of this.#exhaustedBy(client)) limit.isReserved = true;
+  }
+
+  clearReservations(): void {
+    for (const limit of this.#limits.values()) limit.isReserved = false;
+  }
+
+  noteDelay(client: Client): void {
+    for (const { delayed } of this.#exhaustedBy(client)) delayed.add(this.#nowMs());
+  }
+
+  noteFailure(client: Client): void {
+    const nowMs = this.#nowMs();
+    const exhausted = this.#exhaustedBy(client);
+    for (const { failed } of exhausted.length > 0 ? exhausted : this.#limitsOf(client, nowMs)) failed.add(nowMs);
   }
 
   blocks(client: Client): boolean {
@@ -103,6 +141,10 @@ export class ClientLimits {
     for (const client of clients) this.#limits.get(client)?.peers.set(memberSlot, this.#nowMs());
   }
 
+  #exhaustedBy(client: Client): Limit[] {
+    return this.#limitsOf(client, this.#nowMs()).filter(isExhausted);
+  }
+
   #limitsOf(client: Client, nowMs: number): Limit[] {
     let limits = this.#matching.get(client);
     if (limits === undefined) {
@@ -113,6 +155,27 @@ export class ClientLimits {
   }
 }
 
+class RecentCount {
+  readonly #bySecond = new Map<number, number>();
+
+  add(nowMs: number): void {
+    const second = Math.floor(nowMs / 1000);
+    if (!this.#bySecond.has(second)) this.#forgetOld(nowMs);
+    this.#bySecond.set(second, (this.#bySecond.get(second) ?? 0) + 1);
+  }
+
+  read(nowMs: number): number {
+    this.#forgetOld(nowMs);
+    return [...this.#bySecond.values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  #forgetOld(nowMs: number): void {
+    for (const second of this.#bySecond.keys())
+      if (second < nowMs / 1000 - LIMIT_EFFECT_SECONDS) this.#bySecond.delete(second);
+  }
+}
+
+const isExhausted = ({ tokens, isReserved }: Limit) => tokens < 1 || isReserved;
 const endOf = ({ setAtMs, order }: Limit) => setAtMs + order.ttlMs;
 
 /** Orders with the same version are ranked too, so that all nodes keep the same one. */

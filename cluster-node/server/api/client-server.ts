@@ -103,6 +103,9 @@ export interface ClientBounds extends RequestLimits {
   readonly progressMs: number;
 }
 
+/** The part of `keptBytes` for requests that limits delay. It is too small to make their client a large holder. */
+const DELAYED_SHARE = 3 / 16;
+
 export const defaultClientBounds: ClientBounds = {
   keptBytes: 256 << 20,
   keptBytesOfOne: 128 << 20,
@@ -140,10 +143,11 @@ export function createClientServer(
   });
   const openConnections = new OpenConnections(accounts, bounds.keptBytesOfOne);
   const isBlocked = (client: Client) => sharing.limits.blocks(client);
-  const sharing: FairSharing = new FairSharing(port, () => {
+  const onLimitsChanged = () => {
     openConversations.endBlocked(isBlocked);
     openConnections.closeSurplus(isBlocked);
-  });
+  };
+  const sharing: FairSharing = new FairSharing(port, onLimitsChanged, bounds.keptBytes * DELAYED_SHARE);
   const methods = guarded(port, {
     methods: new Map([
       ...kvMethods(port, bounds),
@@ -162,7 +166,7 @@ export function createClientServer(
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
-      ...watchMethods(port, bounds.progressMs, (counted) => sharing.admits(counted)),
+      ...watchMethods(port, bounds.progressMs, (counted, create) => sharing.gate.delaysWatch(counted, create)),
       ...keepAliveMethods(port, (client) => !sharing.limits.admits(client), sharing.paceRenewal.bind(sharing)),
       ...lockMethods(port, bounds.maxRequestBytes, sharing),
       healthWatchMethod(port),
@@ -267,6 +271,7 @@ export function createClientServer(
         server.close(() => resolve());
         local?.close();
         newcomers.clear();
+        sharing.gate.close();
         plain.close();
         openConversations.endAll();
         for (const connection of connections) connection.close();

@@ -26,7 +26,7 @@ function node() {
   const propose = () => write(Infinity).then(() => ({ kind: 'leaseRenew', response: { header: {}, seconds: [] } }));
   const status = { believedLeader: 1 };
   const port = { status: () => status, propose, isDiskBacklogged: false, onWriteFailed: vi.fn() };
-  const sharing = new FairSharing(port as unknown as NodePort, () => {});
+  const sharing = new FairSharing(port as unknown as NodePort, () => {}, 0);
   const method: UnaryMethod = (request, { timeoutMs, caller }) =>
     request === REJECTED || (status.believedLeader === 0 && !caller.isPatient)
       ? explain(new NodeUnavailableError('noLeader', false))

@@ -2,20 +2,19 @@
  * Decides before every method whether a request runs now, waits, or is refused, for gRPC and the gateway alike.
  * Consoles, probes and lease renewals are never queued or refused.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isConsole } from '../../shared/contract/clients/client-calls.ts';
 import type { SharingReport } from '../../shared/contract/clients/client-limits.ts';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
-import { RENEWAL_METHOD } from './call-counting.ts';
 import { fail, tryAnotherNode } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
-import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
-import { GrpcError, tooManyRequests } from './grpc-frame.ts';
+import type { ConversationMethod } from './grpc-conversation.ts';
+import { GrpcError } from './grpc-frame.ts';
 import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
 import type { Methods } from './guard.ts';
 import { LeaseRenewals, NO_LEASE } from './lease-renewals.ts';
 import { LeaseShares } from './lease-shares.ts';
+import { LimitGate } from './limit-gate.ts';
 import { type NodePort, NodeUnavailableError } from './port.ts';
 import { type Pace, RenewalPace } from './renewal-pace.ts';
 import { MAX_SEATS, type Release, RequestLane } from './request-lane.ts';
@@ -33,8 +32,6 @@ const BACKLOG_MS = 200;
 const MIN_BACKLOG_MS = 500;
 /** The leader's limit on undecided slots keeps a backlog of smaller writes down to a few batches. */
 const SMALL_WRITE_BYTES = 1024;
-/** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
-const REFUSAL_DELAY_MS = 1000;
 /** A request with less time left after the queue, besides twice the current latency, is not started. */
 const MIN_TIME_LEFT_MS = 50;
 
@@ -47,6 +44,7 @@ const isExempt = ({ counts, who }: CountedCall) => !counts || isConsole(who.clie
 
 export class FairSharing {
   readonly limits: ClientLimits;
+  readonly gate: LimitGate;
   readonly leases: LeaseShares;
   /** How long a write takes without load, as disk and network allow. */
   idleLatencyMs = 0;
@@ -65,9 +63,10 @@ export class FairSharing {
   #otherAtMs = -Infinity;
   #hasLeader = true;
 
-  constructor(port: NodePort, onLimitsChanged: () => void) {
+  constructor(port: NodePort, onLimitsChanged: () => void, maxDelayedBytes: number) {
     this.#port = port;
     this.limits = new ClientLimits(nowMs, onLimitsChanged);
+    this.gate = new LimitGate({ port, limits: this.limits, maxDelayedBytes, idleLatencyMs: () => this.idleLatencyMs });
     this.leases = new LeaseShares(port);
     this.#barriers = new LeaseRenewals(port, { isPatient: false });
     const common = {
@@ -104,12 +103,6 @@ export class FairSharing {
     if (isWriting) this.#writingPeers.set(memberSlot, nowMs());
     this.#divideWriteSeats();
     this.limits.onPeerUse(memberSlot, inUse);
-  }
-
-  /** Counts a request against the operator's limits. If it returns false, the request must be refused. */
-  admits(counted: CountedCall, atMs = nowMs()): boolean {
-    counted.isLimited = !this.limits.admits(counted.who.client, atMs);
-    return !counted.isLimited;
   }
 
   /** Counts a renewal. A client that is alone may renew as often as it likes. */
@@ -150,13 +143,7 @@ export class FairSharing {
   wrap({ methods, streams, conversations }: Methods): Methods {
     return {
       methods: new Map([...methods].map(([path, method]) => [path, this.#unary(path, method)])),
-      streams: new Map(
-        [...streams].map(([path, method]) => [
-          path,
-          (request, caller, counted) =>
-            this.admits(counted) ? method(request, caller, counted) : refuseLater(Infinity),
-        ]),
-      ),
+      streams: new Map([...streams].map(([path, method]) => [path, this.gate.stream(method)])),
       conversations: new Map([...conversations].map(([path, method]) => [path, this.#conversation(method)])),
     };
   }
@@ -218,14 +205,8 @@ export class FairSharing {
         else release();
       }
     };
-    return (request, call) => {
-      const { counted } = call;
-      if (isExempt(counted)) return this.#competeIfSlow(counted, method(request, call));
-      const { who, startedAtMs } = counted;
-      if (!this.admits(counted, startedAtMs)) {
-        call.discard?.();
-        return refuseLater(call.timeoutMs);
-      }
+    const enter: UnaryMethod = (request, call) => {
+      const { who, startedAtMs } = call.counted;
       this.#note(who.key, startedAtMs);
       const bytes = request.length;
       if (lane.enter(bytes, startedAtMs)) return run(request, call, (isWritten) => lane.leave(bytes, isWritten));
@@ -233,17 +214,19 @@ export class FairSharing {
         run(request, rest, release),
       );
     };
+    return (request, call) => {
+      const { counted } = call;
+      if (isExempt(counted)) return this.#competeIfSlow(counted, method(request, call));
+      if (this.limits.appliesTo(counted.who.client, counted.startedAtMs)) return this.gate.unary(enter, request, call);
+      return enter(request, call);
+    };
   }
 
   #conversation(method: ConversationMethod): ConversationMethod {
     return (speaker) => {
       const { counted } = speaker;
       if (isExempt(counted)) return method(speaker);
-      // A stream of watches is charged for each watch.
-      if (counted.method.type !== 'bidi_stream') this.admits(counted);
-      else counted.isLimited = counted.method.name !== RENEWAL_METHOD && this.limits.blocks(counted.who.client);
-      if (counted.isLimited) return refusedConversation(speaker);
-      const conversation = method(speaker);
+      const conversation = this.gate.conversation(method, speaker);
       return {
         onMessage: (message) => {
           this.#note(counted.who.key, nowMs());
@@ -320,14 +303,4 @@ function queued(
     };
     if (!skipsQueue()) lane.submit({ who: call.counted.who, bytes, start, expires });
   });
-}
-
-async function refuseLater(timeoutMs: number): Promise<never> {
-  await sleep(Math.min(REFUSAL_DELAY_MS, Math.floor(timeoutMs / 2)), null, { ref: false });
-  throw tooManyRequests();
-}
-
-function refusedConversation(speaker: Speaker): Conversation {
-  const timer = setTimeout(() => speaker.fail(tooManyRequests()), REFUSAL_DELAY_MS).unref();
-  return { onMessage: () => {}, onEnd: () => {}, onClose: () => clearTimeout(timer) };
 }

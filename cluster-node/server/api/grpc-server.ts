@@ -8,7 +8,7 @@ import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../shared/contract/cluster/snaps
 import { type EtcdError, etcdErrors, grpcCode } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { ByteAccount } from './byte-budget.ts';
-import { type BeginCall, RENEWAL_METHOD } from './call-counting.ts';
+import { type BeginCall, isEssential } from './call-counting.ts';
 import type { Caller, CallerOf } from './caller.ts';
 import { ConversationCall, type ConversationMethod } from './grpc-conversation.ts';
 import {
@@ -34,6 +34,12 @@ export interface Call {
   readonly counted: CountedCall;
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
+  /** How long a limit may delay the call, which the server's deadline does not bound. Missing: `timeoutMs`. */
+  readonly clientTimeoutMs?: number;
+  /** False: a limit must refuse the call instead of delaying it. */
+  readonly mayWait?: boolean;
+  /** The memory that the call holds. */
+  readonly room?: Pick<ByteAccount, 'takenBytes'>;
   /**
    * Call this with the estimated size before building an answer that may be large. Returns false if the client's budget
    * cannot hold it or the client is gone. The bytes are returned when the stream closes.
@@ -66,7 +72,7 @@ export interface GrpcService {
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
   /** `beginCall` makes the allowance of the call's client the current one. */
-  readonly connection: { readonly current: Allowance };
+  readonly connection: { readonly current: Allowance; readonly areConnectionsScarce?: boolean };
 }
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
@@ -118,7 +124,7 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   if (refusal) return endWithStatus(stream, counted, refusal);
   const { budget, lasting, turns } = service.connection.current;
   const room = new ByteAccount(budget);
-  const mayConverse = conversing && (!room.isScarce || counted.method.name === RENEWAL_METHOD || !counted.counts);
+  const mayConverse = conversing && (!room.isScarce || isEssential(counted.method) || !counted.counts);
   const hasRoom = conversing ? mayConverse && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithStatus(stream, counted, conversing ? etcdErrors.noRoom : etcdErrors.tooManyRequests);
   const { maxMessageBytes } = service.limits;
@@ -137,7 +143,8 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     const parts = { method: streaming, caller, counted, ends: endsOf(counted), room };
     return stream.listen(new StreamingCall(stream, { ...parts, maxMessageBytes: SMALL_REQUEST_BYTES }));
   }
-  if (method) stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, maxMessageBytes }));
+  if (method)
+    stream.listen(new UnaryCall(stream, { method, caller, counted, room, timeoutMs, askedMs, maxMessageBytes }));
 }
 
 function endsOf(counted: CountedCall): AnswerEnds {
@@ -167,6 +174,7 @@ class UnaryCall implements StreamListener {
   constructor(
     stream: Http2Stream,
     call: Pick<Call, 'caller' | 'counted' | 'timeoutMs'> & {
+      readonly askedMs: number;
       readonly method: UnaryMethod;
       readonly room: ByteAccount;
       readonly maxMessageBytes: number;
@@ -179,6 +187,8 @@ class UnaryCall implements StreamListener {
       caller,
       counted,
       timeoutMs,
+      clientTimeoutMs: call.askedMs,
+      room: call.room,
       keepAnswer: (bytes) => this.#keepAnswer(bytes),
       discard: () => this.#discard(),
     };

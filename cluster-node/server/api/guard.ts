@@ -37,7 +37,7 @@ const FOR_OPERATORS = [
   KNOWN_SNAPSHOT,
 ];
 
-const CATCH_UP_MS = 7000;
+export const CATCH_UP_MS = 7000;
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
@@ -95,7 +95,7 @@ function wrap<Method>(
 }
 
 /** Holds back the client's messages, in order, until `ready` resolves. */
-function heardAfter(ready: Promise<void>, speaker: Speaker, conversation: Conversation): Conversation {
+export function heardAfter(ready: Promise<void>, speaker: Speaker, conversation: Conversation): Conversation {
   let waiting: (() => void)[] | null = [];
   ready
     .then(() => {

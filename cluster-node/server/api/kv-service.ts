@@ -137,7 +137,7 @@ function about<C extends Call>(call: C, key: Uint8Array | undefined): C {
   return call;
 }
 
-function firstKeyOf({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
+export function firstKeyOf({ compare, success, failure }: pb.TxnRequest): Uint8Array | undefined {
   const first = (success[0] ?? failure[0])?.request?.value;
   return first !== undefined && 'key' in first ? first.key : compare[0]?.key;
 }

@@ -12,13 +12,17 @@ export function noteLeaseClient({ machine }: NodePort, id: bigint, client: Clien
   if (lease !== undefined) clients.set(lease, client);
 }
 
+export function leaseClientOf({ machine }: NodePort, id: bigint): Client | undefined {
+  const lease = machine.leases.get(id);
+  return lease && clients.get(lease);
+}
+
 export function leaseClients(
-  { machine }: NodePort,
+  port: NodePort,
   request: InspectionRequest<'LeaseClients'>,
 ): InspectionAnswer<'LeaseClients'> {
   const known = request.leases.flatMap((id) => {
-    const lease = machine.leases.get(leaseIdOf(id));
-    const client = lease && clients.get(lease);
+    const client = leaseClientOf(port, leaseIdOf(id));
     return client ? [{ lease: id, client }] : [];
   });
   return { known };

@@ -8,7 +8,7 @@ import type { Speaker } from './grpc-conversation.ts';
 import { GrpcError, tooManyRequests } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import { RENEWAL_METHOD } from './call-counting.ts';
+import { isEssential } from './call-counting.ts';
 
 /** A leader that is missing only briefly does not end conversations. */
 const LOOKS_WITHOUT_LEADER = 2;
@@ -34,11 +34,11 @@ export class OpenConversations {
     for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
   }
 
-  /** Ends watches and waits for locks. Probes go on, and so do renewals, because the loss of a lease cannot be undone. */
+  /** Ends watches and waits for locks. Probes, renewals and releases go on. */
   endBlocked(isBlocked: (client: Client) => boolean): void {
     for (const speaker of this.#needsLeader.keys()) {
       const { counted } = speaker;
-      if (!counted.counts || counted.method.name === RENEWAL_METHOD || !isBlocked(counted.who.client)) continue;
+      if (!counted.counts || isEssential(counted.method) || !isBlocked(counted.who.client)) continue;
       counted.isLimited = true;
       speaker.abort(tooManyRequests());
     }

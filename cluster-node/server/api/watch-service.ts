@@ -3,6 +3,7 @@
  * are applied, so a node that is cut off reports late, but never wrongly and never twice.
  */
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
+import { isApiServerWatch } from '../../shared/contract/clients/kubernetes.ts';
 import { Event_EventType as EventType } from '../../shared/contract/etcd/kv.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import type { Need } from '../../kv/admin/rights.ts';
@@ -12,12 +13,14 @@ import { isFromKeyOn, type KeyRange } from '../../kv/store.ts';
 import type { Versions } from '../../kv/versions.ts';
 import type { Watcher } from '../../kv/watches.ts';
 import { prefixOfKey } from '../../monitoring/metrics/clients/prefix.ts';
-import { decodeRequest, Headers } from './calls.ts';
+import { Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { HeldEvents, isWorthHolding, type Recipient } from './held-events.ts';
+import type { LimitGate } from './limit-gate.ts';
 import { LockWaits } from './lock-waits.ts';
 import type { NodePort } from './port.ts';
 import { EventBatches, type EventOptions, emptyResponse, RESPONSE_BYTES } from './watch-events.ts';
+import { type WatchRequest, WatchRequests } from './watch-requests.ts';
 
 /**
  * Beyond this, a client gets no more events until it has read the queued ones. The events that it missed are then read
@@ -35,14 +38,11 @@ const NO_WATCH_ID = -1n;
 
 const everythingFrom = new Uint8Array(1);
 
-/** Whether the operator's limits allow another watch. */
-type Admits = (counted: Speaker['counted']) => boolean;
-
 /** `progressMs`: interval of progress notifications to idle watchers that request them. */
 export function watchMethods(
   port: NodePort,
   progressMs: number,
-  admits: Admits = () => true,
+  delays: LimitGate['delaysWatch'] = () => false,
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
   const batches = new EventBatches(headers);
@@ -50,7 +50,7 @@ export function watchMethods(
   return [
     [
       '/etcdserverpb.Watch/Watch',
-      (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, admits }),
+      (speaker) => new WatchStream({ port, headers, batches, lockWaits, speaker, progressMs, delays }),
     ],
   ];
 }
@@ -62,7 +62,7 @@ interface WatchStreamParts {
   readonly lockWaits: LockWaits;
   readonly speaker: Speaker;
   readonly progressMs: number;
-  readonly admits: Admits;
+  readonly delays: LimitGate['delaysWatch'];
 }
 
 type StreamParts = WatchStreamParts & { readonly held: HeldEvents };
@@ -71,6 +71,7 @@ class WatchStream implements Conversation {
   readonly #parts: StreamParts;
   readonly #watchers = new Map<bigint, StreamWatcher>();
   readonly #progress: NodeJS.Timeout;
+  readonly #requests: WatchRequests;
   #nextId = 0n;
   #isProgressAskedFor = false;
   #isProgressDue = false;
@@ -78,11 +79,15 @@ class WatchStream implements Conversation {
   constructor(parts: WatchStreamParts) {
     const held = new HeldEvents({ speaker: parts.speaker, onRoundEnded: () => this.#tellProgressSoon() });
     this.#parts = { ...parts, held };
+    this.#requests = new WatchRequests({ ...parts, watchers: this.#watchers, handle: (one) => this.#handle(one) });
     this.#progress = setInterval(() => this.#tellProgressOfEach(), parts.progressMs).unref();
   }
 
   onMessage(bytes: Uint8Array): void {
-    const { requestUnion: request } = decodeRequest(pb.WatchRequest, bytes);
+    this.#requests.receive(bytes);
+  }
+
+  #handle(request: WatchRequest): void {
     switch (request?.$case) {
       case 'createRequest':
         return this.#create(request.value);
@@ -120,7 +125,6 @@ class WatchStream implements Conversation {
     const { port, speaker } = this.#parts;
     const range = { key: request.key.length === 0 ? everythingFrom : request.key, rangeEnd: request.rangeEnd };
     const prefix = prefixOfKey(range.key);
-    if (!this.#parts.admits(speaker.counted)) return this.#refuse(prefix, etcdErrors.tooManyRequests);
     if (request.startRevision < 0n) return this.#refuse(prefix, etcdErrors.compacted);
     const denial = speaker.caller.denial((rights) => rights.mayRead(range));
     if (denial !== null) return this.#refuse(prefix, denial, statusText(denial));
@@ -144,6 +148,7 @@ class WatchStream implements Conversation {
     countRequest(speaker, prefix, null);
     this.#watchers.set(watchId, watcher);
     speaker.counted.addWatches(1);
+    if (isApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
     watcher.endLockWait = this.#parts.lockWaits.onWatch(speaker.counted.who, watcher.range);
     this.#say({ watchId, created: true });
     // That may have exceeded the budget and ended the call.

@@ -2,6 +2,7 @@
 import type { Logger } from 'pino';
 import { stops } from '../../shared/contract/common/alarms.ts';
 import { clientAddressOf } from '../../shared/contract/cluster/node-addresses.ts';
+import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import type { Prober, ProbeTarget } from '../../shared/contract/clients/prober.ts';
 import { isBroken, type PathState, PROBE_INTERVAL_MS } from '../../shared/contract/clients/probes.ts';
 import type { ServingReport } from '../../shared/contract/clients/serving.ts';
@@ -21,6 +22,7 @@ import { type Holding, topHoldings } from '../../shared/contract/clients/holding
 
 const LOOK_MS = 500;
 const REPORTED_HOLDERS = 10;
+const REPORTED_API_SERVERS = 50;
 
 export interface ServingParts {
   readonly loaded: LoadedConfig;
@@ -29,7 +31,7 @@ export interface ServingParts {
   readonly recorder: Pick<Recorder, 'event'>;
   readonly logger: Logger;
   readonly status: () => CoreStatus;
-  readonly limits: Pick<ClientLimits, 'active'>;
+  readonly limits: Pick<ClientLimits, 'report'>;
   readonly meters: Pick<NodeMeters, 'tally'>;
 }
 
@@ -42,6 +44,7 @@ export class ServingWatch {
   #lookedAtMs = -Infinity;
   #turn = 0;
   #largeHolders: Holding[] = [];
+  #apiServers: Client[] = [];
   #changed = { revision: -1, atMs: 0 };
 
   constructor(parts: ServingParts) {
@@ -56,7 +59,12 @@ export class ServingWatch {
     if (passedMs < LOOK_MS) return;
     this.#lookedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
-    const holders = this.#parts.meters.tally.clients.holdings().filter(({ excessive }) => excessive);
+    const holdings = this.#parts.meters.tally.clients.holdings();
+    this.#apiServers = holdings
+      .filter(({ isKubernetes }) => isKubernetes)
+      .slice(0, REPORTED_API_SERVERS)
+      .map(({ address, certificate, user }) => ({ address, certificate, user }));
+    const holders = holdings.filter(({ excessive }) => excessive);
     this.#largeHolders = topHoldings(holders, REPORTED_HOLDERS);
     const core = this.#parts.status();
     this.#stall.look(core, passedMs);
@@ -88,7 +96,8 @@ export class ServingWatch {
       ...(lockedOut.length > 0 && { lockedOut }),
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
-      limits: this.#parts.limits.active(),
+      limits: this.#parts.limits.report(),
+      apiServers: this.#apiServers,
       ...clients.writes.read(clients.nowMs()),
     };
   }

@@ -4,15 +4,15 @@ import type { ClientFinding } from '../contract/clients/client-service.ts';
 import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
-import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
+import { apiServersIn, type ExpiringCertificate, limitsIn, mostUrgent } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
 import { isDueToDisks } from './disk-waits.ts';
-import { describeLimit } from '../contract/clients/client-limits.ts';
+import { describeLimitEffect } from '../contract/clients/client-limits.ts';
 import { formatHeld } from '../contract/clients/holdings.ts';
-import { limitsIn } from '../contract/clients/serving.ts';
+import { selectsApiServer } from '../contract/clients/kubernetes.ts';
 import { largeHoldersIn } from './large-holders.ts';
 
 const PHASES = {
@@ -298,12 +298,14 @@ export const warnings = {
     health: 'note',
     says: ['has a client that holds too many resources', 'had a client that held too many resources'],
   },
+  limitFailsRequests: {
+    rule: (now) => limitsAt(now, { isHarmful: true }),
+    health: 'warn',
+    says: ['has a limit that makes requests fail', 'had a limit that made requests fail'],
+    advice: () => 'Raise or remove the limit, unless you intend these requests to fail.',
+  },
   clientLimited: {
-    rule: ({ nodes }) => {
-      const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
-      const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
-      return limitsIn(nodes.map(({ report }) => report?.serving)).map((limit) => quoted(describeLimit(limit) + gap));
-    },
+    rule: (now) => limitsAt(now, { isHarmful: false }),
     health: 'note',
     says: ['limits a client', 'limited a client'],
   },
@@ -339,6 +341,17 @@ function ofBackups(condition: BackupTrouble['condition']) {
       found?.condition === condition && said(`${found.text} ${found.nextStep}`, quoted(found.text).text[1]),
   );
   return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
+}
+
+/** A block is meant to make requests fail, but hardly those of a whole Kubernetes cluster. */
+function limitsAt({ nodes }: Situation, { isHarmful }: { readonly isHarmful: boolean }): Occurrence[] {
+  const reports = nodes.map(({ report }) => report?.serving);
+  const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
+  const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
+  return limitsIn(reports).flatMap((limit) => {
+    const harms = Boolean(limit.failed) && (limit.rate > 0 || selectsApiServer(limit.client, apiServersIn(reports)));
+    return harms === isHarmful ? quoted(describeLimitEffect(limit) + gap) : [];
+  });
 }
 
 function presentedIn({ nodes }: Situation): ExpiringCertificate[] {

@@ -205,7 +205,11 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     ],
     'ok Fine.',
   ],
-  clientLimited: [[serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] })], 'ok Fine.'],
+  limitFailsRequests: [
+    [serving({ limits: [{ client: 'shop', rate: 5, remainingMs: 1000, failed: 9 }] })],
+    'warn Fine, but the cluster has a limit that makes requests fail.',
+  ],
+  clientLimited: [[serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000, failed: 9 }] })], 'ok Fine.'],
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 

@@ -20,7 +20,7 @@ import { clusterOption, duration, parsed, periodOf, wholeNumber, whyOption, yesO
 import { grid } from '../table.ts';
 import {
   clientSelectorSchema,
-  describeLimit,
+  describeLimitEffect,
   MAX_LIMIT_RATE,
   MAX_LIMIT_TTL_MS,
   MIN_LIMIT_TTL_MS,
@@ -58,7 +58,7 @@ export const clientsCommand = command('clients', {
       paragraphs([
         [
           heading(traffic, period === undefined),
-          ...limits.map(describeLimit),
+          ...limits.map(describeLimitEffect),
           ...notKnown.map((text) => `note: ${text}`),
         ],
         ...[...Object.values(trafficTables(traffic, timeOfDay)), sizesTable(sizes ?? [])].flatMap(section),

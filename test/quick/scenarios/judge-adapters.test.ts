@@ -235,6 +235,10 @@ const examples: Record<ConditionName, Example> = {
     ],
     gaps: { record: 'Holders are in the recorded lists, which only explanations read.' },
   },
+  limitFailsRequests: {
+    nodes: [serving({ limits: [{ client: 'shop', rate: 5, remainingMs: 1000, failed: 9 }] })],
+    gaps: { record: 'The audit log has the limits.' },
+  },
   clientLimited: {
     nodes: [serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] })],
     gaps: { record: 'The audit log has the limits.' },

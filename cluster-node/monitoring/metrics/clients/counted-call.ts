@@ -17,6 +17,8 @@ export interface KeyedClient {
   readonly client: Client;
   /** Its open watches, if it has an account at the client port. */
   watches?: number;
+  /** It is a Kubernetes API server. */
+  isKubernetes?: boolean;
 }
 
 /** The client and the keys that an event is about. */
@@ -32,14 +34,15 @@ export interface CallSink {
 export class CountedCall {
   readonly method: MethodMeter;
   readonly who: KeyedClient;
-  readonly startedAtMs: number;
+  /** When it arrived, or when a limit admitted it. */
+  startedAtMs: number;
   /** The prefix of the keys that the call is about now. */
   prefix: string | null = null;
   /** What is sent now is a watcher's events, so its client is served. */
   isDelivering = false;
   /** It changes keys. A transaction does, until it is known to only read. */
   isWrite: boolean;
-  /** An operator's limit refuses the current request. */
+  /** An operator's limit delays or refuses the current request. */
   isLimited = false;
   /** The revision at which the call compacts the history. null: it is not a compaction. */
   compactsAt: number | null = null;
@@ -68,6 +71,12 @@ export class CountedCall {
   /** False for a probe, and once the client has left. */
   get counts(): boolean {
     return this.#sink !== null;
+  }
+
+  /** Ends a limit's delay, which is intended and so does not count as the cluster's latency. */
+  admitted(): void {
+    this.isLimited = false;
+    this.startedAtMs = this.#sink?.nowMs() ?? this.startedAtMs;
   }
 
   received(bytes: number): void {
@@ -114,7 +123,7 @@ export class CountedCall {
     if (this.#sink === null) return;
     const waitedMs = this.#sink.nowMs() - this.startedAtMs;
     const isLate = this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs);
-    if (this.method.isTimed) this.note('abandonedCalls');
+    if (this.method.isTimed && !this.isLimited) this.note('abandonedCalls');
     this.departure = isLate ? 'timedOut' : 'cancelled';
     this.#end(isLate ? grpcCode.deadlineExceeded : grpcCode.cancelled, this.departure);
     this.onDeparture?.(this.proposal);

@@ -107,7 +107,17 @@ function answerOnce(asked: Answering<UnaryMethod>): void {
     if (response instanceof LongAnswer) sendInPieces({ answer, counted }, response);
     else if (answer.isOpen) succeed({ call, answer, counted }, response);
   };
-  const response = method(messages[0], { caller, counted, timeoutMs, keepAnswer });
+  // Over HTTP/1.1, each delayed request occupies a connection, so delays must not use up the node's connections.
+  const mayWait = !parts.connection.areConnectionsScarce;
+  const response = method(messages[0], {
+    caller,
+    counted,
+    timeoutMs,
+    clientTimeoutMs: askedMs,
+    mayWait,
+    room,
+    keepAnswer,
+  });
   if (response instanceof Promise) response.then(send).catch((error: unknown) => fail({ answer, counted }, error));
   else send(response);
 }

@@ -7,6 +7,8 @@ export const MAX_LIMIT_TTL_MS = 7 * 86_400_000;
 export const MAX_LIMIT_RATE = 1_000_000;
 export const MAX_CLIENT_LIMITS = 100;
 export const MAX_SELECTOR_LENGTH = 200;
+/** The period for which nodes report what a limit has done. */
+export const LIMIT_EFFECT_SECONDS = 15;
 
 /** One of the texts of `selectorsOf`. */
 export const clientSelectorSchema = z.string().min(1).max(MAX_SELECTOR_LENGTH);
@@ -19,6 +21,10 @@ export const activeLimitSchema = z.object({
   remainingMs: z.number(),
   /** The version of the order that set it. */
   version: z.number().optional(),
+  /** The requests that it has recently delayed. Missing: unknown. */
+  delayed: z.number().optional(),
+  /** The requests that it has recently refused, or delayed until their client gave up. Missing: unknown. */
+  failed: z.number().optional(),
 });
 export type ActiveLimit = z.infer<typeof activeLimitSchema>;
 
@@ -48,13 +54,21 @@ export const sharingReportSchema = z.object({
 });
 export type SharingReport = z.infer<typeof sharingReportSchema>;
 
+const requests = (count: number) => `${count.toLocaleString('en-US')} request${count === 1 ? '' : 's'}`;
+
 /** Follows "is". */
 export function formatLimit(rate: number): string {
-  return rate === 0
-    ? 'blocked'
-    : `limited to ${rate.toLocaleString('en-US')} request${rate === 1 ? '' : 's'} per second`;
+  return rate === 0 ? 'blocked' : `limited to ${requests(rate)} per second`;
 }
 
 export function describeLimit({ client, rate, remainingMs }: ActiveLimit): string {
   return `${client} is ${formatLimit(rate)}; the limit expires in ${formatDuration(roughly(remainingMs))}.`;
+}
+
+/** Adds what the limit has recently done. */
+export function describeLimitEffect(limit: ActiveLimit): string {
+  const { delayed = 0, failed = 0 } = limit;
+  if (delayed + failed === 0) return describeLimit(limit);
+  const effect = failed > 0 ? `made ${requests(failed)} fail` : `delayed ${requests(delayed)}`;
+  return `${describeLimit(limit)} It ${effect} in the last ${LIMIT_EFFECT_SECONDS} s.`;
 }

@@ -15,6 +15,10 @@ export const holdingSchema = clientSchema.extend({
   bufferedBytes: z.number(),
   /** The resources of which its application holds a large part of the node's capacity. Missing: none. */
   excessive: z.array(z.enum(resources)).optional().catch(undefined),
+  /** Connections that were reused or have carried a stream. Missing: unknown. */
+  connectionsInUse: z.number().optional(),
+  /** It is a Kubernetes API server. Missing: it is not known to be. */
+  isKubernetes: z.boolean().optional(),
 });
 export type Holding = z.infer<typeof holdingSchema>;
 
@@ -26,6 +30,10 @@ function combined(rows: readonly Holding[], combine: (a: number, b: number) => n
       watches: combine(a.watches, b.watches),
       leases: Math.max(a.leases, b.leases),
       bufferedBytes: combine(a.bufferedBytes, b.bufferedBytes),
+      ...(b.connectionsInUse !== undefined && {
+        connectionsInUse: combine(a.connectionsInUse ?? 0, b.connectionsInUse),
+      }),
+      ...(b.isKubernetes && { isKubernetes: true }),
       ...(b.excessive && { excessive: [...new Set([...(a.excessive ?? []), ...b.excessive])] }),
     })),
   );

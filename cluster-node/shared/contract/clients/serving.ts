@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { type PathState, pathStates, probedPathSchema } from './probes.ts';
+import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
 import { holdingSchema } from './holdings.ts';
 
@@ -100,18 +101,32 @@ export const servingReportSchema = z.object({
   largeHolders: z.array(holdingSchema).optional(),
   /** The operator's limits on clients. Missing: the node is of an earlier release, and enforces none. */
   limits: z.array(activeLimitSchema).optional(),
+  /** Connected Kubernetes API servers. Missing: the node's release neither recognises them nor delays limited requests. */
+  apiServers: z.array(clientSchema).optional(),
 });
 export type ServingReport = z.infer<typeof servingReportSchema>;
 
 type Reports = readonly (ServingReport | null | undefined)[];
 
-/** The limits that any of the nodes enforces. */
+/** The limits that any of the nodes enforces, with their effects on all nodes. */
 export function limitsIn(reports: Reports): ActiveLimit[] {
   const all = reports.flatMap((report) => report?.limits ?? []);
   // The newest limit on a client wins, as it does on the nodes.
   all.sort((a, b) => (a.version ?? 0) - (b.version ?? 0));
-  return [...new Map(all.map((limit) => [limit.client, limit])).values()];
+  return [...Map.groupBy(all, ({ client }) => client).values()].map((same) =>
+    same.reduce((older, newer) =>
+      older.failed === undefined || older.rate !== newer.rate
+        ? newer
+        : {
+            ...newer,
+            delayed: (older.delayed ?? 0) + (newer.delayed ?? 0),
+            failed: older.failed + (newer.failed ?? 0),
+          },
+    ),
+  );
 }
+
+export const apiServersIn = (reports: Reports): Client[] => reports.flatMap((report) => report?.apiServers ?? []);
 
 /** The report as figures of the flight record, without the paths to peers. */
 export function servingFigures(report: ServingReport, self: number) {

@@ -61,6 +61,20 @@ test.each([
     expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
 });
 
+const apiServer = { address: '10.0.0.7', certificate: 'operator', user: null };
+
+test.each([
+  ['operator', [apiServer], /control plane down.*Priority and Fairness/],
+  ['10.0.0.7', [apiServer], /control plane down/],
+  ['kube-apiserver-etcd-client', [], /control plane down/],
+  ['shop', [apiServer], /^(?!.*Kubernetes).*may lose its leadership/],
+  ['shop', undefined, /node-1 refuses all requests over the rate/],
+])('the preview of a limit on %s beside the API servers %j', (client, apiServers, warning) => {
+  const serving = { ...blocking([]).change[1].sample.serving, apiServers };
+  const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
+  expect(consequenceOf(observed, { ...limiting, client }).warnings.join()).toMatch(warning);
+});
+
 test('the preview of a removal shows the limit', () => {
   expect(consequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
 });

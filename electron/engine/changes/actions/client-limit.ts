@@ -8,7 +8,8 @@ import {
   MAX_CLIENT_LIMITS,
 } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
-import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { USE_API_PRIORITY, selectsApiServer } from '../../../../cluster-node/shared/contract/clients/kubernetes.ts';
+import { apiServersIn, limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
@@ -22,6 +23,17 @@ const MAX_NAMED_CLIENTS = 5;
 /** A subnet, an address with a port, or a trailing wildcard. A certificate name may begin with a wildcard. */
 const UNSUPPORTED_SELECTOR = /(^| )((\d+\.){3}\d+[/:]\d+|[\da-f]*:[\da-f:]*\/\d+)$|\*$/;
 
+const EFFECTS_OF_RATE = [
+  'Requests over the rate wait, and are refused with "too many requests" only if their deadline is near or too many are waiting. Its watches stay open, and new or resumed watches wait.',
+  'It can still renew its leases and release its locks and leases.',
+  'A leader that must read or write in time, such as a Patroni primary, may lose its leadership if the rate is too low.',
+];
+const EFFECTS_OF_BLOCK = [
+  'The requests of all its instances are refused with "too many requests". Its watches and its pending lock requests are cancelled.',
+  'It can still renew its leases and release its locks and leases, unless it must log in again and the block refuses that.',
+  'A leader that must read or write in time, such as a Patroni primary, may lose its leadership.',
+];
+
 export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
   recordedAs: 'clientLimit',
   title: (_, { client, rate, durationMs }) =>
@@ -33,10 +45,9 @@ export const clientLimit: ActionKind<ActionOf<'clientLimit'>> = {
     refusals: [...unreachable(status), ...refusalsOfLimit(status, client)],
     warnings: [
       describeMatches(status, client),
-      rate === 0
-        ? 'All its requests are refused with "too many requests". Its watches and its pending lock requests are cancelled.'
-        : 'Requests over the rate are refused with "too many requests". Its existing watches stay open.',
-      'It can still renew its leases and keep its locks, unless it must log in again and the limit refuses that.',
+      ...effectOnKubernetes(status, { client, rate }),
+      ...(rate === 0 ? EFFECTS_OF_BLOCK : EFFECTS_OF_RATE),
+      ...effectAtOlderNodes(status),
       ...limitsOf(status)
         .filter((limit) => limit.client === client)
         .map((limit) => `This replaces the current limit: it is ${formatLimit(limit.rate)}.`),
@@ -123,6 +134,26 @@ function unreachable(status: ClusterStatus): Advice[] {
   return [advice(text, { kind: 'showStatus', cluster: status.cluster.name })];
 }
 
+function effectOnKubernetes(status: ClusterStatus, { client, rate }: Pick<LimitOrder, 'client' | 'rate'>): string[] {
+  if (!selectsApiServer(client, apiServersIn(status.members.map(({ sample }) => sample?.serving)))) return [];
+  const effect =
+    rate === 0
+      ? 'A block takes the control plane down: its health checks fail, and controllers lose their leadership and exit.'
+      : 'A limit slows all of them down, and can take the control plane down: its health checks may fail, and controllers may lose their leadership and exit.';
+  return [
+    `This applies to a Kubernetes API server, which sends the requests of all Kubernetes users and controllers. ${effect}`,
+    USE_API_PRIORITY,
+  ];
+}
+
+function effectAtOlderNodes(status: ClusterStatus): string[] {
+  const older = enforcing(status).flatMap(({ name, sample }) => (sample?.serving?.apiServers ? [] : name));
+  if (older.length === 0) return [];
+  return [
+    `The release on ${listed(older)} refuses all requests over the rate, including unlocks and resumed watches. It does not recognise a Kubernetes API server, which a limit can take down. Upgrade the cluster first if you can.`,
+  ];
+}
+
 function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
   if (client.startsWith(CONSOLE_USER)) return ['A console cannot be limited. Choose another client.'];
   if (UNSUPPORTED_SELECTOR.test(client))
@@ -140,6 +171,7 @@ function knownMatches({ members }: ClusterStatus, selector: string) {
   const seen = members.flatMap(({ sample }) => [
     ...(sample?.clients?.top ?? []),
     ...(sample?.serving?.largeHolders ?? []),
+    ...(sample?.serving?.apiServers ?? []),
   ]);
   return seen.filter((one) => !isConsole(one) && selectorsOf(one).includes(selector));
 }

@@ -1,19 +1,7 @@
 /** Two applications at one client port: what each holds, who is refused first, and what a limit does. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import {
-  type ClientBounds,
-  createClientServer,
-  defaultClientBounds,
-} from '../../../../cluster-node/server/api/client-server.ts';
-import {
-  clientApiLeaf,
-  createAuthority,
-  issue,
-  type KeyPair,
-  userLeaf,
-} from '../../../../electron/engine/state/certificates/certificates.ts';
-import { AnyClient, base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
-import { SingleMachinePort } from '../../../fixtures/etcd/single-machine-port.ts';
+import { base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
+import { connect, serve } from '../../../fixtures/etcd/two-applications.ts';
 import { createTestCluster } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 
@@ -23,33 +11,6 @@ const refused = { code: 8, message: 'etcdserver: too many requests' };
 const key = base64('a/1');
 const watch = { create_request: { key } };
 const block = { client: 'leaky', rate: 0, ttlMs: 600_000, version: 1 };
-
-async function connect(authority: KeyPair, port: number, name: string) {
-  const { certificate: cert, key } = await issue(authority, userLeaf(name), Date.now());
-  const client = new AnyClient({
-    endpoint: `https://127.0.0.1:${port}`,
-    tls: { ca: authority.certificate, cert, key },
-  });
-  onTestFinished(() => client.close());
-  return client;
-}
-
-async function serve(bounds: Partial<ClientBounds> = {}) {
-  const authority = await createAuthority('c-aaaaaaaa', Date.now());
-  const { certificate: cert, key } = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
-  const node = new SingleMachinePort();
-  node.recordChanges = true;
-  const server = createClientServer(
-    node,
-    { ca: authority.certificate, cert, key },
-    { ...defaultClientBounds, ...bounds },
-  );
-  const port = await server.listen({ host: '127.0.0.1', port: 0 });
-  onTestFinished(() => server.close(10));
-  const as = (name: string) => connect(authority, port, name);
-  const heldBy = (name: string) => node.meter.traffic(0).holdings?.find(({ certificate }) => certificate === name);
-  return { node, sharing: server.sharing, as, heldBy, leaky: await as('leaky'), tidy: await as('tidy') };
-}
 
 describe.each(['grpc', 'json'] as const)('by %s', (way) => {
   test('a block refuses requests and frees watches, keeps leases, spares others, and can be removed', async () => {
@@ -112,7 +73,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     await Promise.all(flood);
   });
 
-  test('a limit applies to every call of the Lock and Election services', async () => {
+  test('a limit applies to every call of the Lock and Election services that releases nothing', async () => {
     const { sharing, leaky } = await serve();
     sharing.limits.set(block);
     const elections = ['campaign', 'proclaim', 'leader', 'observe', 'resign'].map((call) => `election/${call}`);
@@ -158,7 +119,7 @@ test('a leak of connections leaves room for others, and a block closes most of t
   const { sharing, as, heldBy, node } = await serve({ connections: 48 });
   while (!node.meter.totals().refusedHandshakes.overLimit)
     await (await as('leaky')).call('kv/range', { key }).catch(() => null);
-  expect(heldBy('leaky')).toMatchObject({ connections: 45, excessive: ['connections'] });
+  expect(heldBy('leaky')).toMatchObject({ connections: 45, connectionsInUse: 0, excessive: ['connections'] });
   await (await as('tidy')).must('kv/range', { key });
   sharing.limits.set(block);
   await until('fewer connections', () => heldBy('leaky')?.connections === 8);

@@ -1,0 +1,169 @@
+/**
+ * Applies the operator's limits to calls. A request above the rate waits, and is refused only when its deadline is near
+ * or the queue is full. A release passes at once, even a block: other clients wait for the lock that it frees.
+ */
+import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
+import { isEssential } from './call-counting.ts';
+import type { Caller } from './caller.ts';
+import { explain, tryAnotherNode } from './calls.ts';
+import type { ClientLimits } from './client-limits.ts';
+import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
+import { tooManyRequests } from './grpc-frame.ts';
+import type { Answer, Call, UnaryMethod } from './grpc-server.ts';
+import type { StreamingMethod } from './grpc-stream.ts';
+import { CATCH_UP_MS, heardAfter } from './guard.ts';
+import { LimitQueue, type WaitResult } from './limit-queue.ts';
+import { lookUp, type Removed, readLimitedRequest } from './limited-request.ts';
+import type { NodePort } from './port.ts';
+
+/** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
+const REFUSAL_DELAY_MS = 1000;
+/** A delayed request keeps this much of its time to run, or a quarter. One that timed out would have an unknown outcome. */
+const RUN_MS = 500;
+/** The least that a waiting request is charged, which bounds their number. */
+const MIN_WAITER_BYTES = 16 * 1024;
+/** A release that keeps failing, for example on its comparison, would otherwise be an unlimited write. */
+const RELEASE_ATTEMPTS = { max: 3, perMs: 1000 };
+
+interface GateParts {
+  readonly port: NodePort;
+  readonly limits: ClientLimits;
+  /** The memory for the delayed requests of all clients. */
+  readonly maxDelayedBytes: number;
+  readonly idleLatencyMs: () => number;
+}
+
+interface LimitedCall {
+  readonly caller: Caller;
+  readonly counted: CountedCall;
+  readonly deadlineMs: number;
+  /** The memory that it holds while it waits. Infinity: it cannot wait. */
+  readonly bytes: number;
+}
+
+export class LimitGate {
+  readonly #parts: GateParts;
+  readonly #queue: LimitQueue;
+  #attempts = { sinceMs: -Infinity, byId: new Map<string, number>() };
+
+  constructor(parts: GateParts) {
+    this.#parts = parts;
+    this.#queue = new LimitQueue(parts.limits, parts.maxDelayedBytes);
+  }
+
+  /** Sends the delayed requests to another node. */
+  close(): void {
+    this.#queue.close();
+  }
+
+  /** For a client that has a limit. The node's own timeout begins when the request is admitted. */
+  async unary(method: UnaryMethod, request: Uint8Array, call: Call): Promise<Answer> {
+    const { caller, counted, clientTimeoutMs = call.timeoutMs } = call;
+    const deadlineMs = counted.startedAtMs + clientTimeoutMs;
+    const bytes = call.mayWait === false ? Infinity : (call.room?.takenBytes ?? request.length);
+    if (!(await this.#admit(request, { caller, counted, deadlineMs, bytes }))) {
+      call.discard?.();
+      return refuseLater(deadlineMs);
+    }
+    const timeoutMs = Math.min(call.timeoutMs, deadlineMs - counted.startedAtMs);
+    counted.deadlineMs = counted.startedAtMs + timeoutMs;
+    return method(request, { ...call, timeoutMs });
+  }
+
+  stream(method: StreamingMethod): StreamingMethod {
+    return (request, caller, counted) =>
+      this.#parts.limits.appliesTo(counted.who.client)
+        ? this.#admitOrRefuse(request, { caller, counted }, 0).then(() => method(request, caller, counted))
+        : method(request, caller, counted);
+  }
+
+  /** Streams of watches and renewals are charged for each message by their services. */
+  conversation(method: ConversationMethod, speaker: Speaker): Conversation {
+    const { limits } = this.#parts;
+    const { counted } = speaker;
+    if (!limits.appliesTo(counted.who.client)) return method(speaker);
+    if (limits.blocks(counted.who.client) && !isEssential(counted.method)) {
+      counted.isLimited = true;
+      limits.noteFailure(counted.who.client);
+      refuseLater(counted.deadlineMs).catch((error: unknown) => speaker.fail(error));
+      return { onMessage: () => {}, onEnd: () => {}, onClose: () => {} };
+    }
+    const conversation = method(speaker);
+    if (counted.method.type === 'bidi_stream') return conversation;
+    let delayed: Conversation | undefined;
+    return {
+      onMessage: (request) => {
+        delayed ??= heardAfter(this.#admitOrRefuse(request, speaker, speaker.room.takenBytes), speaker, conversation);
+        delayed.onMessage(request);
+      },
+      onDrained: () => conversation.onDrained?.(),
+      onEnd: () => (delayed ?? conversation).onEnd(),
+      onClose: () => conversation.onClose(),
+    };
+  }
+
+  /**
+   * Returns false if a watch may be created now. Otherwise `create` is called later, unless the stream ends first.
+   * A watch is never refused, because client libraries do not retry it.
+   */
+  delaysWatch(counted: CountedCall, create: () => void): boolean {
+    if (this.#parts.limits.admits(counted.who.client)) return false;
+    const settle = (result: WaitResult) => result === 'admitted' && create();
+    this.#queue.add({ counted, flow: counted.method.name, bytes: 0, startByMs: Infinity, settle });
+    return true;
+  }
+
+  async #admitOrRefuse(request: Uint8Array, { caller, counted }: Pick<Call, 'caller' | 'counted'>, heldBytes: number) {
+    const { deadlineMs } = counted;
+    const bytes = heldBytes + request.length;
+    return (await this.#admit(request, { caller, counted, deadlineMs, bytes })) ? undefined : refuseLater(deadlineMs);
+  }
+
+  async #admit(request: Uint8Array, call: LimitedCall): Promise<boolean> {
+    const { limits, idleLatencyMs } = this.#parts;
+    const { counted, deadlineMs } = call;
+    const { client } = counted.who;
+    if (limits.admits(client)) return true;
+    const { flow, removes } = readLimitedRequest(counted.method.name, request);
+    if (removes.length > 0 && (await this.#isRelease(removes, call))) return true;
+    counted.isLimited = true;
+    const startByMs = deadlineMs - Math.min(RUN_MS + 2 * idleLatencyMs(), (deadlineMs - counted.startedAtMs) / 4);
+    const bytes = Math.max(MIN_WAITER_BYTES, call.bytes);
+    const result = await new Promise<WaitResult>((settle) => {
+      this.#queue.add({ counted, flow, bytes, startByMs, settle });
+    });
+    if (result === 'closed') throw tryAnotherNode();
+    if (result === 'admitted') counted.admitted();
+    else limits.noteFailure(client);
+    return result === 'admitted';
+  }
+
+  async #isRelease(removes: readonly Removed[], { caller, counted, deadlineMs }: LimitedCall): Promise<boolean> {
+    const { port } = this.#parts;
+    const find = () => removes.flatMap((removed) => lookUp(port, counted.who.client, removed) ?? []);
+    const areHeld = (all: ReturnType<typeof find>) => all.length > 0 && all.every(({ isHeld }) => isHeld);
+    let found = find();
+    if (found.length < removes.length || !areHeld(found)) {
+      // The client may have taken the lock through another node, and this node may not have applied that yet.
+      await port.readBarrier(Math.min(CATCH_UP_MS, deadlineMs - performance.now()), caller).catch(explain);
+      found = find();
+    }
+    return areHeld(found) && found.every(({ id }) => this.#countAttempt(`${counted.who.key} ${id}`));
+  }
+
+  /** Returns false if there have been too many. */
+  #countAttempt(id: string): boolean {
+    const nowMs = performance.now();
+    if (nowMs - this.#attempts.sinceMs >= RELEASE_ATTEMPTS.perMs) this.#attempts = { sinceMs: nowMs, byId: new Map() };
+    const attempts = (this.#attempts.byId.get(id) ?? 0) + 1;
+    this.#attempts.byId.set(id, attempts);
+    return attempts <= RELEASE_ATTEMPTS.max;
+  }
+}
+
+function refuseLater(deadlineMs: number): Promise<never> {
+  const delayMs = Math.max(0, Math.min(REFUSAL_DELAY_MS, Math.floor((deadlineMs - performance.now()) / 2)));
+  return new Promise((_, reject) => {
+    setTimeout(() => reject(tooManyRequests()), delayMs).unref();
+  });
+}
