@@ -377,6 +377,7 @@ export class SynodNode {
       pendingCalls: this.#pending.size,
       watchers: this.#port.watches.size,
       isConnected: (member) => this.#links.transport.isConnected(member),
+      pathFlaws: this.#links.pathFlaws.at(performance.now()),
       refusalOf: (member) => this.#links.transport.refusalOf(member),
       faults: this.#faults.list(),
       quotaBytes: this.#memory.quotaBytes,

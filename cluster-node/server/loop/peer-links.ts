@@ -10,6 +10,7 @@ import {
   type MemberCallFrame,
   memberCallIn,
 } from '../../shared/contract/calls/member-call.ts';
+import { RecentPathFlaws } from '../../shared/contract/cluster/link-flaws.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
@@ -74,6 +75,7 @@ export interface PeerLinksParts {
 }
 
 export class PeerLinks {
+  readonly pathFlaws = new RecentPathFlaws();
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
@@ -125,6 +127,7 @@ export class PeerLinks {
       onUnresolved: (member, error) => this.#onUnresolved(member, error),
       onFlaw: (memberSlot, flaw, reason) => {
         const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
+        this.pathFlaws.record(memberSlot, flaw, performance.now());
         parts.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
       },
     });

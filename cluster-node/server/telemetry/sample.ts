@@ -105,6 +105,7 @@ export interface SampleSources {
   readonly watchers: number;
   readonly isConnected: (member: number) => boolean;
   readonly refusalOf?: (member: number) => PeerRefusal | null;
+  readonly pathFlaws?: NodeGlance['pathFlaws'];
   readonly crashes?: { repeated(): NodeGlance['crashes'] };
   readonly faults: readonly ActiveNodeFault[];
   readonly serving: ServingReport;
@@ -190,6 +191,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
       isDiskFull: peer.isDiskFull,
     })),
     refusals: core.peers.flatMap(({ member }) => sources.refusalOf?.(member) ?? []),
+    pathFlaws: sources.pathFlaws,
     crashes: sources.crashes?.repeated(),
     faults: sources.faults.map(({ faultId, remainingMs }) => ({ faultId, remainingMs })),
   };

@@ -24,8 +24,10 @@ export const alertSchema = z.object({
   condition: z.enum(conditionNames.filter((name) => conditions[name].incident !== undefined)),
   /** The row that was found. It differs from `condition` where earlier releases have no such row. */
   finding: z.enum(conditionNames).optional().catch(undefined),
-  /** The main cause of an outage, whose advice is given. */
+  /** The main finding behind an outage. */
   cause: z.enum(conditionNames).optional().catch(undefined),
+  /** From the catalog of causes. Missing: no cause is known, or a node of an earlier release has passed the alert on. */
+  advice: z.object({ cause: z.string(), text: z.string(), runbook: z.string().optional() }).optional(),
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),

@@ -235,12 +235,13 @@ function momentOf({ nowMs, unixMs }: Moment): Moment {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds, cause }: PlacedTrouble) {
+function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }: PlacedTrouble) {
   const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
   return {
     condition: conditions[condition].formerly ?? condition,
     finding: condition,
     cause,
+    advice,
     title,
     pastTitle: past.title,
     ...short,

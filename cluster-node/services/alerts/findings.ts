@@ -5,12 +5,14 @@ import { stops } from '../../shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { listed } from '../../shared/contract/common/wording.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
+import { adviceOn } from '../../shared/judgement/causes/diagnosis.ts';
 import { nameIn } from '../../shared/judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
-import { causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
-import { type ConditionName, conditions, judge, type Verdict } from '../../shared/judgement/judge.ts';
+import { causeBehind, causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
+import { type ConditionName, conditions, type Finding, judge, type Verdict } from '../../shared/judgement/judge.ts';
 import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
 import { type Trouble, troublesOf } from '../../shared/judgement/trouble.ts';
+import type { Alert } from './alert.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
 export interface Knowledge {
@@ -30,6 +32,8 @@ export interface PlacedTrouble extends Trouble {
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
   readonly where: string;
   readonly cause?: ConditionName | undefined;
+  /** Missing: no cause is known. */
+  readonly advice?: Alert['advice'];
 }
 
 export interface Findings {
@@ -91,12 +95,11 @@ function isReportedByPeers(
 export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
   const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const all = [...reports.values()];
-  const nodes = members.map(({ memberSlot, nodeId, name }): NodeEvidence => {
+  const nodes = members.map(({ memberSlot, nodeId, name, address }): NodeEvidence => {
     const vitals = reports.get(memberSlot);
     // A node knows hosts only by their nodes.
-    const hostId = nodeId;
-    if (!vitals)
-      return { memberSlot, nodeId, name, hostId, report: null, absence: 'unreachable', isDiskHanging: false };
+    const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
+    if (!vitals) return { ...place, report: null, absence: 'unreachable', isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so one that names another leader is taken to be outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms, serving = null, store, host } = vitals;
@@ -106,10 +109,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
       voters.length,
     );
     return {
-      memberSlot,
-      nodeId,
-      name,
-      hostId,
+      ...place,
       report: {
         believedLeader,
         leaderBallot: 0,
@@ -119,6 +119,8 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
         votes,
         alarms,
         refusals: vitals.refusals,
+        pathFlaws: vitals.pathFlaws,
+        longSilent: vitals.longSilent,
         crashes: vitals.crashes,
         serving,
         store,
@@ -149,7 +151,20 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
 function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTrouble {
   const { members, self } = known;
   const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
-  if (about) return { ...trouble, nodeIds: [about.nodeId], where: placeOf(about) };
+  const alike = verdict.findings.filter(({ condition }) => condition === trouble.condition);
+  const finding = alike.find(({ node }) => node?.nodeId === about?.nodeId) ?? alike[0];
+  if (finding && (about || finding.diagnosis)) {
+    const blamed = about
+      ? [about]
+      : members.filter(({ nodeId }) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId));
+    return {
+      ...trouble,
+      text: [trouble.text, ...causeBehind(finding)].join(' '),
+      advice: adviceIn(finding),
+      nodeIds: blamed.map(({ nodeId }) => nodeId),
+      where: listed(blamed.map(placeOf)),
+    };
+  }
   const alone = trouble.condition === 'noQuorum' && asAlone(verdict, known);
   if (alone) return { ...trouble, ...alone, title: `${trouble.title}, or a node is cut off` };
   const { quorum, nodes } = verdict.situation;
@@ -180,10 +195,22 @@ function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
   } as const;
 }
 
-function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause'> {
-  const cause = causeOf(verdict);
-  const sentences = [text, ...(cause === null ? [] : [`Main cause: ${cause}.`]), ...circumstancesIn(verdict)];
-  return { text: sentences.join(' '), cause: mainCauseOf(verdict)?.condition };
+function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause' | 'advice'> {
+  const main = mainCauseOf(verdict);
+  if (main === undefined) return { text: [text, ...circumstancesIn(verdict)].join(' ') };
+  const behind = main.diagnosis?.isShared ? [] : causeBehind(main);
+  const label = main.diagnosis && behind.length === 0 ? 'Main cause' : 'Main symptom';
+  const sentences = [text, `${label}: ${causeOf(verdict)}.`, ...behind, ...circumstancesIn(verdict)];
+  const alike = verdict.findings.filter(({ diagnosis }) => diagnosis?.name === main.diagnosis?.name);
+  return { text: sentences.join(' '), cause: main.condition, advice: adviceIn(main, alike) };
+}
+
+/** `alike`: all findings that the alert stands for. */
+function adviceIn(finding: Finding, alike = [finding]): Alert['advice'] {
+  if (finding.diagnosis === undefined) return undefined;
+  const nodes = [...new Set(alike.flatMap(({ diagnosis }) => diagnosis?.nodes ?? []))];
+  const { text, runbook } = adviceOn({ ...finding.diagnosis, nodes });
+  return { cause: finding.diagnosis.name, text, runbook };
 }
 
 /** What a console shows beside an outage, and what has no alert of its own. */

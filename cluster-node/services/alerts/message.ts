@@ -2,8 +2,7 @@
 import { createHash } from 'node:crypto';
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
-import type { Condition } from '../../shared/judgement/condition.ts';
-import { conditions } from '../../shared/judgement/judge.ts';
+import { adviceOnFinding, type ConditionName, conditions } from '../../shared/judgement/judge.ts';
 import { conditionOf } from './alert.ts';
 import type { Notice } from './courier.ts';
 
@@ -34,17 +33,21 @@ const VALID_MS = 900_000;
 /** How Alertmanager writes that there is no time. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-const UNNAMED = { nodes: 'the node', hosts: 'the host', ports: 'for clients' };
-
-function adviceOf({ alertAdvice, advice }: Condition): string | undefined {
-  return alertAdvice ?? advice?.(UNNAMED);
+/** Without a known cause, the advice is about the symptom. */
+function adviceOf({ advice, cause, finding, condition }: Notice['alert']) {
+  const textFor = (name: ConditionName) =>
+    conditions[name].alertAdvice ?? adviceOnFinding({ condition: name }, []).text;
+  const own = finding ?? condition;
+  return {
+    todo: advice?.text || (cause && textFor(cause)) || textFor(own),
+    runbook: advice ? (conditions[own].runbook ?? advice.runbook) : adviceOnFinding({ condition: own }, []).runbook,
+  };
 }
 
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
-  const row = conditions[alert.finding ?? alert.condition];
-  const [todo, runbook] = [(alert.cause && adviceOf(conditions[alert.cause])) ?? adviceOf(row), row.runbook];
+  const { todo, runbook } = adviceOf(alert);
   const missed =
     missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${timeOf(missedSinceUnixMs)}.`;
   const lines =

@@ -69,7 +69,9 @@ test('writes that time out on slow disks are paged as that', async () => {
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 2800, serving });
   await site.run(40);
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
-  expect(lines.join()).toMatch(/Main cause: all 3 nodes have a slow disk.*What to do: Find what slows the disk/);
+  expect(lines.join()).toMatch(
+    /Main cause: all 3 nodes have a slow disk.*What to do: Check what the disks .* have in common/,
+  );
 });
 
 test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an outage at the quota', async (second) => {
@@ -91,7 +93,7 @@ test('nodes that hear nobody blame nobody, and their pages have one identity', a
     ['node-2'],
     ['node-3'],
   ]);
-  expect(items[0]?.lines.join()).toMatch(/^node-1 has lost contact with all other nodes.*MTU/);
+  expect(items[0]?.lines.join()).toMatch(/^node-1 has lost contact with all other nodes.*network between them/);
   const otherKind = items.map((item) => ({ ...item, labels: { ...item.labels, alertname: 'SynodClientsNotServed' } }));
   expect(new Set([...items, ...otherKind].map(fingerprintOf)).size).toBe(1);
 });
@@ -182,7 +184,7 @@ test('an outage that flickered does not count towards the next, which gets the a
   await site.run(30);
   expect(told(site)).toEqual([...OF_LONE_NODE, ONE_OUTAGE[0]]);
   const last = site.messages.flatMap(({ notices }) => notices).findLast(({ alert }) => alert.condition === 'noQuorum');
-  expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free some space');
+  expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free up some space');
 });
 
 test.each([
@@ -194,5 +196,27 @@ test.each([
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 900, slowSyncPauseMs: 700, ...shortage, serving });
   await site.run(40);
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
-  expect(lines.join()).toMatch(/Main cause: all 3 nodes keep stalling.*What to do: Raise any CPU/);
+  expect(lines.join()).toMatch(/Main cause: all 3 nodes keep stalling.*What to do: Raise any memory/);
+});
+
+test('corrupted packets that cut off one node after another are one alert, which blames none of them', async () => {
+  const site = new Site(3);
+  await site.run(200);
+  for (const self of [1, 2, 3]) {
+    const peers = [1, 2, 3].filter((slot) => slot !== self);
+    site.extras.set(self, { pathFlaws: peers.map((memberSlot) => ({ memberSlot, flaw: 'corrupted', agoMs: 0 })) });
+  }
+  for (let spell = 0; spell < 16; spell++) {
+    site.cut.clear();
+    site.cut.add(spell % 2 ? '1-2' : '1-3');
+    await site.run(6);
+  }
+  const alerts = site.messages.flatMap(({ notices }) => notices.map(({ alert }) => alert));
+  expect(alerts.filter(({ condition }) => condition !== 'noMargin')).toMatchObject([
+    {
+      title: 'orders has links that corrupt packets',
+      nodeIds: ['n-1', 'n-2', 'n-3'],
+      advice: { cause: 'packetsCorrupted' },
+    },
+  ]);
 });

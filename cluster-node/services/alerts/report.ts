@@ -1,13 +1,13 @@
 /** What a node tells the others of itself, so that each of them can judge the whole cluster. */
 import * as z from 'zod';
-import { peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
+import { pathFlawsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { growthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
 import { type NodeGlance, repeatedCrashesSchema, shortageSchema } from '../../shared/contract/calls/sample.ts';
 import { servingReportSchema } from '../../shared/contract/clients/serving.ts';
-import { silenceLimitMs } from '../../shared/judgement/evidence.ts';
+import { longSilentIn, silenceLimitMs } from '../../shared/judgement/evidence.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -17,6 +17,8 @@ const vitalsSchema = z.object({
   inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema).optional(),
+  pathFlaws: pathFlawsSchema,
+  longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
@@ -63,6 +65,8 @@ export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVita
       .map((peer) => peer.memberSlot),
     alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
     refusals: glance.refusals,
+    pathFlaws: glance.pathFlaws,
+    longSilent: longSilentIn(glance.peers),
     crashes: glance.crashes,
     writePendingMs: glance.writePendingMs ?? 0,
     slowSyncMs: glance.slowSyncMs,

@@ -18,10 +18,7 @@ const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
 
 const words: Readonly<Record<ClientFinding['kind'], Words>> = {
-  dropped: {
-    headlines: cannotConnect,
-    reason: (at) => `Connections to the client port of ${at} time out, as if blocked by a firewall`,
-  },
+  dropped: { headlines: cannotConnect, reason: (at) => `Connections to the client port of ${at} time out` },
   rejected: {
     headlines: cannotConnect,
     reason: (at) => `Connections to the client port of ${at} are refused or have no route`,

@@ -14,6 +14,7 @@ import { describeLimitEffect } from '../contract/clients/client-limits.ts';
 import { formatHeld } from '../contract/clients/holdings.ts';
 import { selectsApiServer } from '../contract/clients/kubernetes.ts';
 import { largeHoldersIn } from './large-holders.ts';
+import { signOfRefusal } from './signs.ts';
 
 const PHASES = {
   installing: 'Being set up',
@@ -109,9 +110,8 @@ export const overriding = {
       return said(`${expired}: new connections fail until they are replaced.`, `${expired}.`);
     }),
     health: 'warn',
+    cause: 'certificatesExpired',
     says: ['has expired certificates', 'had expired certificates'],
-    advice: () => 'Replace the certificates. No data is lost.',
-    runbook: 'certificates-expired',
     incident: ['certificates', 'bad'],
     diagnosis: ['certificatesExpired', 'bad'],
     explains: ['expired', 'handshake'],
@@ -171,7 +171,11 @@ export const warnings = {
     rule: (now) =>
       now.clients.findings
         .filter((finding) => !isExplained(finding, now) && !isDueToDisks(finding, now))
-        .map((ofClients) => ({ ...quoted(clientReason(ofClients, nameIn(now))), ofClients })),
+        .map((ofClients) => ({
+          ...quoted(clientReason(ofClients, nameIn(now))),
+          ofClients,
+          sign: signOfRefusal(ofClients),
+        })),
     health: 'warn',
     says: ['is failing client requests', 'failed client requests'],
     advice: () => 'Find the failing clients and check their errors.',
@@ -185,9 +189,8 @@ export const warnings = {
     ),
     health: 'warn',
     isSummary: true,
+    cause: 'faultInjected',
     says: ['has an injected fault', 'had an injected fault'],
-    advice: () => 'Heal the injected fault, or wait until it expires.',
-    remedies: ['healFaults'],
     diagnosis: ['injectedFault', 'warn'],
   },
   unstable: {

@@ -3,6 +3,9 @@ import type { Alarm } from '../contract/common/alarms.ts';
 import type { ClientFinding, ClientService } from '../contract/clients/client-service.ts';
 import type { DiagnosisKind, IncidentKind } from '../contract/common/conditions.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
+import type { CauseName } from './causes/catalog.ts';
+import type { Places, RemedyKind } from './causes/description.ts';
+import type { Sign } from './causes/diagnosis.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import type { RefusedLink } from './peer-refusals.ts';
 import type { Quorum } from './quorum.ts';
@@ -32,25 +35,11 @@ export interface Occurrence {
   readonly hasLastedMs?: number;
   /** It is too slight to count for the health. */
   readonly isSlight?: boolean;
+  /** What the evidence shows about its cause. Default: the row's `cause`, at `node`. */
+  readonly sign?: Partial<Sign<NodeEvidence>> | undefined;
   readonly alarm?: Alarm;
   readonly ofClients?: ClientFinding;
 }
-
-/** Lists in words. An alert does not know the names, and says "the node" and "the host". */
-export type Places = Readonly<Record<'nodes' | 'hosts' | 'ports', string>>;
-
-/** Those of the console's remedies that rows recommend. */
-export type RemedyKind =
-  | 'startNode'
-  | 'restartNode'
-  | 'replaceNode'
-  | 'moveNode'
-  | 'showLog'
-  | 'showHost'
-  | 'showPlan'
-  | 'showClients'
-  | 'healFaults'
-  | 'unwatchPorts';
 
 type Level = 'warn' | 'bad';
 
@@ -66,7 +55,10 @@ export interface Condition {
   readonly explains?: readonly ClientFinding['kind'][];
   /** A status describes its subject elsewhere, as it does the quorum and the clients, and leaves out this text. */
   readonly isSummary?: true;
-  /** The first remedy does what the first sentence says. Missing: the text says what to do, or its causes do. */
+  /** The cause that it proves. Missing: it is a symptom, unless an occurrence has a `sign`. */
+  readonly cause?: CauseName;
+  readonly symptomOf?: readonly CauseName[];
+  /** What to do while no cause is known, so it must not guess one. The first remedy does what the first sentence says. */
   readonly advice?: (places: Places) => string;
   /** Replaces `advice` in an alert, whose sender knows less than a console. */
   readonly alertAdvice?: string;

@@ -2,14 +2,16 @@
  * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
-import type { RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
-import type { PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { NodeGlance, RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
+import type { PathFlaw, PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
+import type { Erred } from '../contract/common/error-kinds.ts';
 import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ConsolePath } from '../contract/clients/client-service.ts';
 import type { Growth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
+import type { Place } from './causes/diagnosis.ts';
 
 /** What a node says of itself. Lists hold member slots. */
 export interface NodeReport {
@@ -27,6 +29,9 @@ export interface NodeReport {
   /** null: unknown. */
   readonly serving: ServingReport | null;
   readonly refusals?: readonly PeerRefusal[] | undefined;
+  readonly pathFlaws?: readonly PathFlaw[] | undefined;
+  /** See `longSilentIn`. */
+  readonly longSilent?: readonly number[] | undefined;
   readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
   readonly growth?: Growth | undefined;
@@ -55,20 +60,22 @@ export const mayWorkWhile = {
 } as const;
 export type Absence = keyof typeof mayWorkWhile;
 
-export interface NodeEvidence {
+export interface NodeEvidence extends Place {
   readonly memberSlot: number;
   readonly nodeId: string;
-  readonly name: string;
-  readonly hostId: string;
   readonly report: NodeReport | null;
   /** null: it reports. */
   readonly absence: Absence | null;
   /** A sentence with what else is known of its absence. */
   readonly absenceText?: string | undefined;
+  /** How its process ended. */
+  readonly exit?: (Erred & { readonly isRestarting: boolean }) | undefined;
   /** A write to its log does not end, by its own word or by the leader's. */
   readonly isDiskHanging: boolean;
   /** How long the current write to its log has been waiting for the disk. */
   readonly syncWaitMs?: number | undefined;
+  /** Its latest syncs, which may be too few to call its disk slow. */
+  readonly lastSyncMs?: number | undefined;
   /** Its median sync, while that has been `SLOW_SYNC_MS` or more for some samples. */
   readonly slowSyncMs?: number | undefined;
   /** Its host has no CPU time to spare. */
@@ -134,6 +141,13 @@ export function waitsForCpu({
 }): boolean {
   return (cpuWaitMs ?? 0) >= 0.4 * spanMs;
 }
+
+/** A lossy or saturated link can deliver nothing for this long. */
+export const MAX_SILENCE_MS = 10_000;
+
+/** The members that have been silent for longer than packet loss would explain. */
+export const longSilentIn = (peers: NodeGlance['peers']) =>
+  peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_SILENCE_MS ? memberSlot : []));
 
 /** Shorter pauses between a peer's messages are normal. */
 export function silenceLimitMs(electionTimeoutMs: number): number {

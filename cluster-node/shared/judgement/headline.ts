@@ -1,7 +1,9 @@
 /** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
 import { listed } from '../contract/common/wording.ts';
+import { catalog } from './causes/catalog.ts';
 import { isDueToDisks } from './disk-waits.ts';
 import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
+import { pathConditions } from './link-conditions.ts';
 
 /** More nodes are counted. */
 const MOST_NAMES = 2;
@@ -29,17 +31,19 @@ export function headlineOf(verdict: Verdict, ifServed: string): string {
   return `${effect ?? ifServed}${because}${doing ? `; ${doing}` : ''}.`;
 }
 
-/** The main cause as a clause. null: none is known. */
+/** The main finding as a clause: the cause, or else the symptom that is closest to it. */
 export function causeOf(verdict: Verdict): string | null {
   const cause = mainCauseOf(verdict);
   if (cause === undefined) return null;
   if (cause.ofClients?.client !== undefined) return `${cause.ofClients.client} is locked out`;
-  if (cause.node === undefined) return `the cluster ${predicateOf(cause, 1)}`;
-  const names = [
-    ...new Set(verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node?.name) || [])),
-  ];
+  const alike = verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node) || []);
+  const nodes = cause.diagnosis && (cause.diagnosis.isShared || !cause.node) ? cause.diagnosis.nodes : alike;
+  const names = [...new Set(nodes.map(({ name }) => name))];
+  if (names.length === 0) return `the cluster ${predicateOf(cause, 1)}`;
+  // Among several slow disks, it is chance which one has waited the longest.
+  const condition = cause.condition === 'diskHangs' && nodes.length > alike.length ? 'diskSlow' : cause.condition;
   const counted = `${names.length === verdict.situation.nodes.length ? 'all ' : ''}${names.length} nodes`;
-  return `${names.length > MOST_NAMES ? counted : listed(names)} ${predicateOf(cause, names.length)}`;
+  return `${names.length > MOST_NAMES ? counted : listed(names)} ${predicateOf({ condition }, names.length)}`;
 }
 
 export function mainCauseOf(verdict: Verdict): Finding | undefined {
@@ -53,7 +57,8 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
   const [failure] = clients.findings;
   const waitingForDisk = failure && isDueToDisks(failure, situation) ? failure.memberSlots : [];
   const isMain = ({ condition, node, ofClients }: Finding) => {
-    if (quorum.hasQuorum === false) return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
+    if (quorum.hasQuorum === false)
+      return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired' || condition in pathConditions;
     const isOfDisk = condition === 'diskHangs' || condition === 'diskSlow';
     if (isOfDisk && node && waitingForDisk.includes(node.memberSlot)) return true;
     const explains = conditions[condition].explains?.some((kind) => kind === failure?.kind);
@@ -62,6 +67,13 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
   const main = causes.find(isMain);
   // A node cannot tell an injected fault from a real one.
   return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
+}
+
+/** A sentence with the cause of a finding. Empty: none is known, or the finding's own words say it. */
+export function causeBehind({ condition, diagnosis, node, alarm }: Finding): string[] {
+  const isSaid = !node || alarm || node.absence === 'exited' || condition === 'nodeStarved';
+  if (!diagnosis || isSaid || (diagnosis.name === conditions[condition].cause && !diagnosis.isShared)) return [];
+  return [`Cause: ${catalog[diagnosis.name].brief(listed(diagnosis.nodes.map(({ name }) => name)))}.`];
 }
 
 /** What a condition says of so many nodes. */

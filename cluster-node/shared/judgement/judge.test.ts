@@ -72,6 +72,10 @@ const refusing = (flaw: LinkFlaw, ...slots: number[]) => ({
   ...alone,
   refusals: slots.map((memberSlot) => ({ memberSlot, flaw })),
 });
+const flawed = (flaw: LinkFlaw) => ({
+  ...alone,
+  pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })),
+});
 const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
@@ -117,6 +121,8 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   ],
   certificateRefused: [third(refusing('expired', 1, 2)), 'warn Fine, but node-3 has a certificate problem.'],
   peerRefused: [third(refusing('refusedByPeer', 1, 2)), 'warn Fine, but node-3 is refused by other nodes.'],
+  packetsCorrupted: [third(flawed('corrupted')), 'warn Fine, but node-3 has links that corrupt packets.'],
+  largePacketsLost: [third(flawed('largePackets')), 'warn Fine, but node-3 has links that lose large packets.'],
   nodeCrashing: [
     third({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } }),
     'warn Fine, but node-3 keeps crashing.',

@@ -2,13 +2,17 @@
  * The one judge: it applies the table of conditions to evidence. Headline, exit code, diagnoses, incidents and alerts
  * are all made from its findings.
  */
+import type { CauseName } from './causes/catalog.ts';
+import { adviceAt, adviceOn, diagnose, type Diagnosis, type Place, sourceOf } from './causes/diagnosis.ts';
 import { clientServiceOf, earlierReport, pathsOf, poorlyConnected, type ServingNode } from './client-service.ts';
 import { outages, overriding, warnings } from './cluster-conditions.ts';
 import type { Condition, Occurrence, Situation } from './condition.ts';
-import type { Absence, Evidence } from './evidence.ts';
+import type { Absence, Evidence, NodeEvidence } from './evidence.ts';
+import { pathConditions } from './link-conditions.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { refusedLinksIn } from './peer-refusals.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
+import { signsOfSlowDisks } from './signs.ts';
 
 const table = { ...outages, ...overriding, ...nodeConditions, ...warnings };
 /** Incidents and alerts store these names. */
@@ -21,6 +25,8 @@ export const conditionNames = Object.keys(table) as ConditionName[];
 export interface Finding extends Occurrence {
   readonly condition: ConditionName;
   readonly health: Condition['health'];
+  /** Missing: the evidence shows only the symptom. */
+  readonly diagnosis?: Diagnosis<NodeEvidence> | undefined;
 }
 
 export interface Verdict {
@@ -53,7 +59,34 @@ export function judge(evidence: Evidence): Verdict {
       findings.push({ ...found, condition, health: found.isSlight ? 'note' : health });
   }
   const level = WORST_FIRST.find((one) => findings.some(({ health }) => health === one)) ?? 'ok';
-  return { situation, findings, level };
+  return { situation, findings: diagnosed(findings, situation), level };
+}
+
+function diagnosed(findings: readonly Finding[], situation: Situation): Finding[] {
+  const signs = findings.map((finding) => {
+    const { cause, symptomOf } = conditions[finding.condition];
+    return { name: cause, nodes: finding.node ? [finding.node] : [], symptomOf, ...finding.sign, finding };
+  });
+  const signsOf = (name: CauseName) => signs.filter((sign) => sign.name === name);
+  const withWeakSigns = (name: CauseName) =>
+    [...signs, ...signsOfSlowDisks(situation)].filter((sign) => sign.name === name);
+  return signs.flatMap((sign) => {
+    const { name, nodes, details, finding } = sourceOf(sign, signsOf) ?? sign;
+    // Bad paths cut off one node after another, and none of these nodes is at fault.
+    if (finding !== sign.finding && finding.condition in pathConditions) return [];
+    return { ...sign.finding, diagnosis: name && diagnose({ name, nodes, details }, withWeakSigns) };
+  });
+}
+
+/** The advice on the cause, or else on the symptom. `nodes` have the finding, and `members` are the whole cluster. */
+export function adviceOnFinding(
+  { condition, diagnosis }: Pick<Finding, 'condition' | 'diagnosis'>,
+  nodes: readonly Place[],
+  members = nodes,
+) {
+  const { cause, advice, remedies = [], runbook } = conditions[condition];
+  const known = diagnosis ?? (cause && !advice && { name: cause, nodes });
+  return known ? adviceOn(known, members) : adviceAt(nodes, (places) => [advice?.(places) ?? '', remedies, runbook]);
 }
 
 /** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host and crashes nothing. */

@@ -1,4 +1,5 @@
 /** The rows of the table of conditions that are about one node. */
+import { CONSOLE_SLOT } from '../contract/clients/client-service.ts';
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import {
   DISK_HANGS_AFTER_MS,
@@ -9,21 +10,25 @@ import {
 } from '../contract/common/conditions.ts';
 import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
 import { describeFilling, describeRate } from '../contract/common/growth.ts';
-import { type Condition, type Occurrence, ofNode, type Places, quoted, type Situation, said } from './condition.ts';
+import type { Places } from './causes/description.ts';
+import { pathCauses } from './causes/network-causes.ts';
+import { type Condition, type Occurrence, ofNode, quoted, type Situation, said } from './condition.ts';
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
 import { involves } from './peer-refusals.ts';
 import { votes } from './quorum.ts';
-import { refusalConditions } from './refusal-conditions.ts';
+import { pathConditions, refusalConditions } from './link-conditions.ts';
+import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCut } from './signs.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
-const start = { advice: ({ nodes }: Places) => `Start ${nodes}.`, remedies: ['startNode'] } as const;
 const seeLog = { advice: ({ nodes }: Places) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
-const cutOff = {
-  advice: ({ hosts }: Places) => `Check the network and the firewalls between ${hosts} and the other hosts.`,
+const ofNetwork = {
+  advice: ({ hosts }: Places) =>
+    `Check the network between ${hosts} and the other hosts, then the CPU and memory of ${hosts}.`,
   remedies: ['showHost'],
-  diagnosis: ['cutOff', 'bad'],
+  symptomOf: pathCauses,
 } as const;
+const cutOff = { ...ofNetwork, diagnosis: ['cutOff', 'bad'] } as const;
 const notCounted = said(
   'It is running, but does not count towards the quorum.',
   'It was running, but did not count towards the quorum.',
@@ -34,26 +39,22 @@ export const nodeConditions = {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'diskFull'),
     formerly: 'alarmStopsVotes',
+    cause: 'diskFull',
     says: ['has a full disk', 'had a full disk'],
-    advice: ({ hosts }) =>
-      `Free some space on ${hosts}, or move the data to a larger disk. A node with a full disk does not vote.`,
-    remedies: ['showHost', 'moveNode'],
-    runbook: 'disk-full',
     diagnosis: ['diskFull', 'bad'],
   },
   alarmStopsVotes: {
     ...alarmed,
-    ...seeLog,
     rule: underAlarm((kind) => kind !== 'diskFull' && stoppedByAlarm[kind] === 'votes'),
+    cause: 'alarmRaised',
     says: ['cannot vote', 'could not vote'],
     diagnosis: ['alarm', 'warn'],
   },
   alarmStopsPuts: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'memoryShort'),
+    cause: 'quotaReached',
     says: ['has reached the quota', 'had reached the quota'],
-    advice: () => 'Delete keys and compact the history, or raise the quota.',
-    runbook: 'quota-reached',
     diagnosis: ['quotaReached', 'bad'],
     explains: ['putsRefused'],
   },
@@ -61,15 +62,15 @@ export const nodeConditions = {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'activated'),
     formerly: 'alarmStopsPuts',
+    cause: 'alarmActivated',
     says: ['has an alarm that a client activated', 'had an alarm that a client activated'],
-    advice: () => 'Disarm the alarm.',
-    runbook: 'quota-reached',
     diagnosis: ['alarmActivated', 'bad'],
     explains: ['putsRefused'],
   },
   nodeDown: {
     ...down,
-    ...start,
+    advice: ({ nodes }) => `Start ${nodes}.`,
+    remedies: ['startNode'],
     rule: whileAbsent('exited', said('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
     diagnosis: ['failed', 'bad'],
@@ -80,31 +81,32 @@ export const nodeConditions = {
       'frozen',
       said('Its process is running but does not respond.', 'Its process was running but did not respond.'),
     ),
+    cause: 'paused',
     says: ['is frozen', 'was frozen'],
-    advice: ({ nodes }) => `Restart ${nodes}, unless a CPU or memory limit is the cause.`,
-    remedies: ['restartNode'],
     diagnosis: ['frozen', 'bad'],
   },
   nodeStopped: {
-    ...start,
     rule: whileAbsent('stopped', quoted('It was stopped on request.')),
     health: 'warn',
+    cause: 'stopped',
     says: ['is stopped', 'was stopped'],
     diagnosis: ['stopped', 'warn'],
     ifPlanned: 'expected',
   },
   diskHangs: {
-    rule: ofNode(({ isDiskHanging }) => {
+    rule: ofNode(({ isDiskHanging }, now) => {
       if (!isDiskHanging) return null;
       const long = `more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
       const pending = said(`A write has been pending for ${long}.`, `A write was pending for ${long}.`);
-      return { ...pending, hasLastedMs: DISK_HANGS_AFTER_MS };
+      return {
+        ...pending,
+        hasLastedMs: DISK_HANGS_AFTER_MS,
+        sign: { details: { hangs: isCommitting(now) ? 'alone' : 'inOutage' } },
+      };
     }),
     health: 'warn',
+    cause: 'slowDisk',
     says: ['has a hanging disk', 'had a hanging disk'],
-    advice: ({ hosts }) => `Check the disk of ${hosts}. If it is dead, replace the node.`,
-    remedies: ['showHost', 'replaceNode'],
-    runbook: 'disk-or-host-dead',
     incident: ['nodeDown', 'warn'],
     diagnosis: ['diskHangs', 'bad'],
     explains: ['stalled', 'timedOut'],
@@ -122,10 +124,12 @@ export const nodeConditions = {
     diagnosis: ['notReporting', 'bad'],
   },
   ...refusalConditions,
+  ...pathConditions,
   nodeSilent: {
     ...down,
     rule: whileAbsent('unreachable', said('There is no contact with the node.', 'There was no contact with the node.')),
     says: ['does not respond', 'did not respond'],
+    symptomOf: pathCauses,
     advice: ({ hosts }) => `Check the power, network and SSH access of ${hosts}, then memory and CPU.`,
     alertAdvice:
       'Check the cluster status to see whether the node, its host or the network is down, and bring it back online.',
@@ -145,30 +149,33 @@ export const nodeConditions = {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'nameUnresolved'),
     formerly: 'alarm',
+    cause: 'nameUnresolved',
     says: ['cannot resolve a host name', 'could not resolve a host name'],
-    advice: ({ hosts }) => `Check DNS and /etc/hosts on ${hosts}.`,
-    remedies: ['showHost'],
     diagnosis: ['alarm', 'warn'],
   },
   nodeCutOff: {
     ...down,
     ...cutOff,
-    rule: ofNode((node, now) => isLeftOut(node, now) && isCutOff(node, now) && notCounted),
+    rule: ofNode(
+      (node, now) => isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: signOfCut(node, now) },
+    ),
     says: ['is cut off from the leader', 'was cut off from the leader'],
   },
   nodeIsolated: {
     ...cutOff,
-    rule: ofNode((node, { quorum, nodes, voters, refusedLinks }) => {
+    rule: ofNode((node, now) => {
+      const { quorum, nodes, voters, refusedLinks } = now;
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
       // With fewer it only waits for the others.
       const able = nodes.filter((one) => votes(one) && voters.includes(one.memberSlot));
       const isRefused = refusedLinks.some((link) => involves(link, node.memberSlot));
-      return able.includes(node) && able.length >= quorum.size && !isRefused && notCounted;
+      return (
+        able.includes(node) && able.length >= quorum.size && !isRefused && { ...notCounted, sign: signOfCut(node, now) }
+      );
     }),
     health: 'warn',
     says: ['is cut off from the others', 'was cut off from the others'],
-    alertAdvice:
-      'Check the cluster status to see which hosts are up. Then check the network between them: cables, traffic, firewalls and MTU.',
+    alertAdvice: 'Check the cluster status to see which hosts are up. Then check the network between them.',
     ifPlanned: 'expected',
   },
   nodeAstray: {
@@ -176,6 +183,7 @@ export const nodeConditions = {
     ...seeLog,
     rule: ofNode((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
     formerly: 'nodeCutOff',
+    symptomOf: pathCauses,
     says: ['does not follow the leader', 'did not follow the leader'],
   },
   nodeStarting: {
@@ -213,32 +221,37 @@ export const nodeConditions = {
     ),
     health: 'warn',
     says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
-    advice: ({ hosts }) => `Check the traffic, the network interfaces and the firewall of ${hosts}.`,
+    ...ofNetwork,
     remedies: ['showHost', 'unwatchPorts'],
     diagnosis: ['portBlocked', 'warn'],
     explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
   },
   portBlocked: {
-    rule: ofNode(({ memberSlot }, { clients, poorlyConnected }) => {
+    ...ofNetwork,
+    rule: ofNode(({ memberSlot, report }, { clients, poorlyConnected }) => {
       if (poorlyConnected.includes(memberSlot)) return null;
       const ofClients = clients.findings.find(
         ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
       );
       const how = ofClients?.kind === 'dropped' ? 'is blocked, and connections time out' : 'refuses connections';
-      return ofClients && { ...quoted(`The client port ${how}.`), ofClients };
+      // A probe also fails if the whole path between the two hosts is bad.
+      const isPathUp = ofClients?.seenBy.some((slot) =>
+        [CONSOLE_SLOT, memberSlot, ...(report?.hears ?? [slot])].includes(slot),
+      );
+      return (
+        ofClients && { ...quoted(`The client port ${how}.`), ofClients, sign: isPathUp ? {} : { name: undefined } }
+      );
     }),
     health: 'warn',
+    cause: 'clientPortBlocked',
     says: ['has a closed client port', 'had a closed client port'],
-    advice: ({ hosts, ports }) => `Open port ${ports} in the firewall of ${hosts}.`,
-    remedies: ['showHost', 'unwatchPorts'],
-    runbook: 'clients-not-served',
     diagnosis: ['portBlocked', 'bad'],
     explains: ['dropped', 'rejected'],
   },
   alarm: {
     ...alarmed,
-    ...seeLog,
     rule: underAlarm((kind) => kind !== 'nameUnresolved' && stoppedByAlarm[kind] === null),
+    cause: 'alarmRaised',
     says: ['raises an alarm', 'raised an alarm'],
     diagnosis: ['alarm', 'warn'],
   },
@@ -253,12 +266,12 @@ export const nodeConditions = {
       const delaysClients = isNoticed && pauseMs >= LONG_PAUSE_MS;
       if (!shortage || !(delaysClients || pausesExplainSyncs(node))) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
-      return quoted(`It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`);
+      const text = `It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`;
+      return { ...quoted(text), sign: { name: causeOfShortage[shortage] } };
     }),
     health: 'warn',
+    cause: 'cpuStarved',
     says: ['keeps stalling', 'kept stalling'],
-    advice: ({ nodes, hosts }) => `Raise any CPU or memory limit on ${nodes}, or limit the other programs on ${hosts}.`,
-    remedies: ['showHost'],
     diagnosis: ['starved', 'warn'],
     explains: ['stalled', 'timedOut', 'unanswered'],
   },
@@ -271,9 +284,8 @@ export const nodeConditions = {
         quoted(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
+    cause: 'slowDisk',
     says: ['has a slow disk', 'had a slow disk'],
-    advice: ({ hosts }) => `Find what slows the disk of ${hosts}, or move the data to a faster disk.`,
-    remedies: ['showHost', 'moveNode'],
     diagnosis: ['diskSlow', 'warn'],
     explains: ['stalled', 'timedOut'],
   },
@@ -359,16 +371,19 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): Condition['rule'] {
     const all: Occurrence[] = [];
     for (const node of nodes)
       for (const alarm of node.report?.alarms ?? [])
-        if (isMeant(alarm.kind)) all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm });
+        if (isMeant(alarm.kind))
+          all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, nodes) });
     return all;
   };
 }
 
 /** A node that its peers vouch for is not in trouble. One that does not vote takes nothing from the health. */
 function whileAbsent(wanted: Absence, usual: Occurrence): Condition['rule'] {
-  return ofNode(({ absence, absenceText, memberSlot }, { quorum, voters }) => {
+  return ofNode((node, { quorum, voters }) => {
+    const { absence, absenceText, memberSlot } = node;
     if (absence !== wanted || quorum.vouchedFor.includes(memberSlot)) return null;
-    return { ...(absenceText ? said(absenceText, absenceText) : usual), isSlight: !voters.includes(memberSlot) };
+    const words = absenceText ? said(absenceText, absenceText) : usual;
+    return { ...words, isSlight: !voters.includes(memberSlot), sign: signOfAbsence(node) };
   });
 }
 

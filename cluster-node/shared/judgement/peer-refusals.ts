@@ -1,10 +1,12 @@
 /** Decides which node is at fault when nodes refuse each other's connections. Numbers are member slots. */
-import { isRefusalByPeer, type LinkFlaw, type PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import {
+  isRefusalByPeer,
+  type LinkFlaw,
+  type PeerRefusal,
+  type RefusalReason,
+  refusalReasons,
+} from '../contract/cluster/link-flaws.ts';
 import type { Evidence } from './evidence.ts';
-
-/** The most specific first. */
-const reasons = ['clock', 'data', 'identity', 'expired', 'certificate', 'unknown'] as const;
-export type RefusalReason = (typeof reasons)[number];
 
 const reasonOfFlaw: Readonly<Partial<Record<LinkFlaw, RefusalReason>>> = {
   notYetValid: 'clock',
@@ -53,7 +55,7 @@ export function nodesAtFault(links: readonly RefusedLink[]): Map<number, Refusal
   const atFault = new Map<number, RefusalReason>();
   const judged = new Set<string>();
   for (const { refuser, refused, reason } of links.toSorted(
-    (a, b) => reasons.indexOf(a.reason) - reasons.indexOf(b.reason),
+    (a, b) => refusalReasons.indexOf(a.reason) - refusalReasons.indexOf(b.reason),
   )) {
     // Both ends report a refusal, and one of them may know less about it.
     if (judged.has(`${refuser} ${refused}`)) continue;

@@ -55,6 +55,9 @@ const alone = says({ role: 'follower', believedLeader: 0, quorumConnected: false
 const refusing = (flaw: LinkFlaw): Example => ({
   nodes: third(says({ ...alone.sample, refusals: [1, 2].map((memberSlot) => ({ memberSlot, flaw })) })),
 });
+const flawed = (flaw: LinkFlaw): Example => ({
+  nodes: third(says({ ...alone.sample, pathFlaws: [1, 2].map((memberSlot) => ({ memberSlot, flaw, agoMs: 0 })) })),
+});
 const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
 const unheard: Change = { ageMs: 60_000 };
 const lockedOut = (failure: 'expired' | 'revoked') => ({
@@ -131,6 +134,8 @@ const examples: Record<ConditionName, Example> = {
   clockBehind: refusing('notYetValid'),
   certificateRefused: refusing('ownCertificate'),
   peerRefused: refusing('refusedByPeer'),
+  packetsCorrupted: flawed('corrupted'),
+  largePacketsLost: flawed('largePackets'),
   nodeCrashing: {
     nodes: third(says({ crashes: { count: 3, withinMs: 80_000, last: 'was killed' } })),
     gaps: { record: 'crashes.ts makes a symptom of every recorded crash.' },
@@ -282,6 +287,7 @@ function momentOf(observation: NodeObservation, at: number): NodeMoment {
     absence: way && { way, text: '' },
     alarms: sample?.activeAlarms ?? [],
     refusals: sample?.refusals,
+    pathFlaws: sample?.pathFlaws,
   };
 }
 

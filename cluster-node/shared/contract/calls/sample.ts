@@ -2,7 +2,7 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
-import { peerRefusalSchema } from '../cluster/link-flaws.ts';
+import { pathFlawsSchema, peerRefusalSchema } from '../cluster/link-flaws.ts';
 import { alarmSchema, stops } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';
@@ -167,6 +167,7 @@ const nodeClaimsSchema = z.object({
   peers: z.array(peerSampleSchema),
   /** Missing for nodes of earlier releases. */
   refusals: z.array(peerRefusalSchema).optional(),
+  pathFlaws: pathFlawsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),

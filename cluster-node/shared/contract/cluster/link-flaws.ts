@@ -36,3 +36,31 @@ export const peerRefusalSchema = z.object({
   foreignCa: z.string().optional(),
 });
 export type PeerRefusal = z.infer<typeof peerRefusalSchema>;
+
+/** The most specific first. */
+export const refusalReasons = ['clock', 'data', 'identity', 'expired', 'certificate', 'unknown'] as const;
+export type RefusalReason = (typeof refusalReasons)[number];
+
+/** A connection to this member recently failed because of the network path, and not because of a refusal. */
+export const pathFlawSchema = z.object({ memberSlot: z.number().int(), flaw: linkFlawSchema, agoMs: z.number() });
+export type PathFlaw = z.infer<typeof pathFlawSchema>;
+/** Missing: the node's release does not report them. */
+export const pathFlawsSchema = z.array(pathFlawSchema).optional().catch(undefined);
+
+const MAX_PATH_FLAWS = 16;
+const MAX_PATH_FLAW_AGE_MS = 60_000;
+
+/** A node's newest path flaws. */
+export class RecentPathFlaws {
+  #flaws: readonly (Omit<PathFlaw, 'agoMs'> & { readonly atMs: number })[] = [];
+
+  record(memberSlot: number, flaw: LinkFlaw, atMs: number): void {
+    if (!isRefusal(flaw)) this.#flaws = [...this.#flaws, { memberSlot, flaw, atMs }].slice(-MAX_PATH_FLAWS);
+  }
+
+  at(nowMs: number): PathFlaw[] {
+    return this.#flaws
+      .map(({ atMs, ...flaw }) => ({ ...flaw, agoMs: Math.round(nowMs - atMs) }))
+      .filter(({ agoMs }) => agoMs <= MAX_PATH_FLAW_AGE_MS);
+  }
+}

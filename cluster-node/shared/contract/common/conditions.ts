@@ -48,6 +48,8 @@ export const DISK_HANGS_AFTER_MS = 5000;
 
 /** A disk is slow if its median sync takes this long. A hard disk takes about 10 ms. */
 export const SLOW_SYNC_MS = 50;
+/** A single sync of this length shows that a disk is slow. */
+export const STALLED_SYNC_MS = 500;
 /** In a starved process, a sync waits for a CPU a few times at most. */
 export const PAUSES_PER_SYNC = 4;
 

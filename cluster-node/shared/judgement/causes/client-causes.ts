@@ -3,12 +3,32 @@ import type { CauseDescription } from './description.ts';
 
 export const clientCauses = {
   clientsLoad: { title: 'Client load', brief: () => 'heavy load from clients' },
-  quotaReached: { title: 'Quota reached', brief: () => 'quota reached' },
+  quotaReached: {
+    title: 'Quota reached',
+    brief: () => 'quota reached',
+    alarms: { memoryShort: 'had reached the quota' },
+    advice: () => ['Delete keys and compact the history, or raise the quota.', [], 'quota-reached'],
+  },
   clientHoarding: { title: 'Resources held by a client', brief: () => 'a client held too much' },
   historyCompacted: { title: 'History compacted too early', brief: () => 'history compacted too early' },
   leasesRevoked: { title: 'Leases revoked by another client', brief: () => 'leases revoked by another client' },
   lockHeld: { title: 'Lock not released', brief: () => 'a client kept a lock' },
-  alarmActivated: { title: 'Alarm activated by a client', brief: () => 'alarm activated by a client' },
-  clientsUnauthorized: { title: 'Clients not authorized', brief: () => 'clients not authorized' },
+  alarmActivated: {
+    title: 'Alarm activated by a client',
+    brief: () => 'alarm activated by a client',
+    alarms: { activated: 'refused puts because of the alarm' },
+    advice: () => ['Disarm the alarm, once you know who activated it and why.', ['disarmAlarms'], 'quota-reached'],
+  },
+  clientsUnauthorized: {
+    title: 'Clients not authorized',
+    brief: () => 'clients not authorized',
+    advice: ({ isDenied }) => [
+      isDenied
+        ? "Create the client's user if it is missing, and make sure that one of its roles has permission for these keys."
+        : "Check the client's password, and make it log in again if its token has expired. If it has no user, create one or disable authentication.",
+      ['showClients'],
+      'clients-not-served',
+    ],
+  },
   requestRefused: { title: 'Requests refused', brief: () => 'requests refused' },
 } as const satisfies Record<string, CauseDescription>;

@@ -53,7 +53,7 @@ function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<C
   if (hostIds.length === 0) return {};
   const names = listed(hostIds.map((hostId) => status.hosts.get(hostId)?.name ?? hostId));
   const text = `${hostIds.length > 2 ? `${hostIds.length} hosts` : names} ${hostIds.length === 1 ? 'is' : 'are'} short of CPU.`;
-  return { overload: { text, nextStep: textOf(adviceFor('hostBusy', members, status)), hostIds } };
+  return { overload: { text, nextStep: textOf(adviceFor({ condition: 'hostBusy' }, members, status)), hostIds } };
 }
 
 /** The findings of which the sentences on clients, quorum and alarms say nothing. */

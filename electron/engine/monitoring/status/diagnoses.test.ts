@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { clientsOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
@@ -125,11 +126,41 @@ it.each([
   );
 });
 
-it('does not blame a firewall for a node that is cut off while it stalls', () => {
-  const step = (eventLoopLagMs: number) =>
-    diagnosed({ change: { 3: { sample: { ...alone.sample, eventLoopLagMs } } } })[0]?.nextStep;
-  expect(step(5)).toContain('firewalls');
-  expect(step(600)).toContain('CPU and memory of host-3');
+it('blames a firewall only for a long silence between running nodes that found no other reason', () => {
+  const step = (heardMsAgo: number, more: Partial<NodeSample> = {}) => {
+    const peers = [1, 2].map((memberSlot) => ({
+      memberSlot,
+      connected: false,
+      roundTripMs: null,
+      heardMsAgo,
+      decidedUpTo: 0,
+    }));
+    const current = { sample: { pathFlaws: [] } };
+    return diagnosed({
+      change: { 1: current, 2: current, 3: { sample: { ...alone.sample, peers, pathFlaws: [], ...more } } },
+    })[0]?.nextStep;
+  };
+  const corrupted = [1, 2].map((memberSlot) => ({ memberSlot, flaw: 'corrupted', agoMs: 3000 }) as const);
+  const noCause = 'Check the network between host-3 and the other hosts, then the CPU and memory of host-3.';
+  expect(step(15_000)).toContain('network of host-3 for a firewall');
+  expect(step(3000)).toBe(noCause);
+  expect(step(15_000, { eventLoopLagMs: 600 })).toBe(noCause);
+  expect(step(15_000, { pathFlaws: undefined })).toBe(noCause);
+  expect(step(15_000, { pathFlaws: corrupted.slice(1) })).toBe(noCause);
+  expect(step(15_000, { pathFlaws: corrupted })).toContain('interfaces of host-3 and their offloading');
+});
+
+it.each<[string, Change, boolean]>([
+  ['are healthy', {}, true],
+  ['hang', { isDiskHanging: true }, false],
+  ['are slow', { slowSyncMs: 2000 }, false],
+  ['have just become slow', { sample: { writePendingMs: 900 } }, false],
+  ['are idle for lack of a leader', alone, false],
+])('compares a hanging disk with other disks that %s before it offers a replacement', (_, other, isOffered) => {
+  const remedies = diagnosed({ change: { 1: other, 2: other, 3: { isDiskHanging: true } } }).flatMap(
+    (one) => one.remedies ?? [],
+  );
+  expect(remedies.some(({ kind }) => kind === 'replaceNode')).toBe(isOffered);
 });
 
 it.each([

@@ -1,17 +1,17 @@
 /** The judge's findings as diagnoses: what is wrong, where, and what to do. Nodes with the same trouble share one. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { causeBehind, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
+  adviceOnFinding,
   type ConditionName,
   conditions,
   type Finding,
   isOfChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
-import { refusalConditions } from '../../../../cluster-node/shared/judgement/refusal-conditions.ts';
+import { refusalConditions } from '../../../../cluster-node/shared/judgement/link-conditions.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Diagnosis } from '../../../contract/diagnoses.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
 import { type Advice, advice, joined, remediesOf, seeLog, textOf } from '../../state/failures/pure/advice.ts';
 import { hasClientFault, isInjected } from './clients-view.ts';
 import { type ClusterStatus, hostOf } from './cluster-status.ts';
@@ -19,14 +19,14 @@ import type { MemberStatus } from './member-status.ts';
 import {
   adviceUnder,
   adviceWhileCutOff,
-  adviceWhileStarved,
   adviceWhileDown,
   adviceWhileMissing,
+  adviceWhileStarved,
   adviceWhileUnreported,
+  inCluster,
 } from './next-steps.ts';
 import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
 import { holdingFaults } from './observed-cluster.ts';
-import { adviceForSharedStorage } from './shared-storage.ts';
 import { verdictOf } from './verdict.ts';
 import { adviceForHolders } from './holder-advice.ts';
 import type { Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
@@ -38,12 +38,11 @@ interface AtNode {
   readonly member: MemberStatus;
   /** What follows the names of the nodes. */
   readonly reason: Reason;
-  /** It goes before the advice of the condition's row. */
+  /** Missing for an injected fault. */
+  readonly finding?: Finding;
+  /** More specific than the catalog's advice, because of evidence that only a console has. */
   readonly advice: Advice | null;
 }
-
-/** These remedies are about the cluster, whichever node they are for. */
-const OF_CLUSTER: ReadonlySet<Remedy['kind']> = new Set(['healFaults', 'unwatchPorts', 'showClients', 'showPlan']);
 
 /** The resources whose lack makes clients fail in these ways. */
 const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
@@ -56,7 +55,10 @@ export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
   const findings = verdictOf(status).findings.filter(({ condition }) => conditions[condition].diagnosis);
   const atNodes = findings.flatMap((finding) => atNode(finding, status) ?? []);
-  const groups = Map.groupBy(atNodes, ({ condition, reason }) => `${condition} ${reason.many}`);
+  const groups = Map.groupBy(
+    atNodes,
+    ({ condition, reason, finding }) => `${condition} ${finding?.diagnosis?.name} ${reason.many}`,
+  );
   const undos = ofFailedUndos(status);
   const areFaultsTold =
     atNodes.some(({ condition }) => condition === 'faultInjected') ||
@@ -71,19 +73,18 @@ export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   ].sort((a, b) => diagnosisKinds.indexOf(a.kind) - diagnosisKinds.indexOf(b.kind));
 }
 
-/** The advice of a condition's row, with the names of these nodes. */
-export function adviceFor(condition: ConditionName, members: readonly MemberStatus[], status: ClusterStatus): Advice {
-  const { advice: say, remedies = [], runbook, incident } = conditions[condition];
+/** The judge's advice for these members, with the remedies that need the console's state. */
+export function adviceFor(
+  finding: Pick<Finding, 'condition' | 'diagnosis'>,
+  members: readonly MemberStatus[],
+  status: ClusterStatus,
+): Advice {
   const cluster = status.cluster.name;
-  const each = (kind: Remedy['kind']): Remedy[] =>
-    OF_CLUSTER.has(kind)
-      ? [{ kind, cluster }]
-      : members.map((member) => ({ kind, cluster, node: member.name, host: hostOf(status, member) }));
-  return advice(
-    say?.(placesOf(members, status)) ?? '',
-    ...(incident?.[0] === 'certificates' ? [wayToRenew(cluster, status.keys)] : remedies.flatMap(each)),
-    ...(runbook ? [{ kind: 'readRunbook', runbook } as const] : []),
-  );
+  const nodes = status.evidence.filter(({ nodeId }) => members.some((member) => member.nodeId === nodeId));
+  const { text, remedies } = adviceOnFinding(finding, nodes, status.evidence);
+  const renewal =
+    conditions[finding.condition].incident?.[0] === 'certificates' ? [wayToRenew(cluster, status.keys)] : [];
+  return advice(text, ...renewal, ...inCluster(cluster, remedies));
 }
 
 /** null: it is not about a member, or a running change has caused it. */
@@ -96,12 +97,7 @@ function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
   const injected = injectedReason(finding, member, status);
   if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
   if (alarm)
-    return {
-      condition,
-      member,
-      reason: reasonIn(finding),
-      advice: condition === 'diskFull' ? null : adviceUnder(status, member, alarm),
-    };
+    return { condition, finding, member, reason: reasonIn(finding), advice: adviceUnder(status, member, alarm) };
   const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
   const reason =
     works ||
@@ -112,7 +108,7 @@ function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
     condition === 'diskSlow'
       ? reasonIn(finding)
       : reasonOf(member, status);
-  return { condition, member, reason, advice: ownAdvice(finding, member, status) };
+  return { condition, finding, member, reason, advice: ownAdvice(finding, member, status) };
 }
 
 function injectedReason({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Reason | null {
@@ -135,54 +131,66 @@ function reasonIn(finding: Finding): Reason {
   return { one: `${predicateOf(finding, 1)}${more}`, many: `${predicateOf(finding, 2)}${more}` };
 }
 
-function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Advice | null {
+function ownAdvice(
+  { condition, node, diagnosis: cause }: Finding,
+  member: MemberStatus,
+  status: ClusterStatus,
+): Advice | null {
   if (condition === 'nodeMissing') return adviceWhileMissing(status, member);
-  if (condition === 'nodeFrozen' || condition === 'nodeStarved') return adviceWhileStarved(status, member);
-  if (condition === 'diskSlow') {
-    const slow = status.members.filter(({ nodeId }) =>
-      verdictOf(status).findings.some((one) => one.condition === condition && one.node?.nodeId === nodeId),
-    );
-    return adviceForSharedStorage(slow.map((one) => hostOf(status, one)));
-  }
   if (node?.absence === 'exited' || node?.absence === 'stopped')
     return (
       adviceWhileDown(status, member, member.service?.exitReason) ??
-      (member.service?.state === 'restarting' ? seeLog({ cluster: status.cluster.name, node: member.name }) : null)
+      (!cause && member.service?.state === 'restarting'
+        ? seeLog({ cluster: status.cluster.name, node: member.name })
+        : null)
     );
   if (conditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
+  if (cause) return null;
   if (member.fresh && conditions[condition].diagnosis?.[0] === 'notReporting')
     return adviceWhileStarved(status, member);
   return member.fresh ? null : adviceWhileUnreported(status, member);
 }
 
 function together(group: readonly AtNode[], status: ClusterStatus): Diagnosis {
-  const [{ condition, reason }] = group as [AtNode];
+  const [{ condition, reason, finding }] = group as [AtNode];
   const members = [...new Set(group.map(({ member }) => member))];
   const { nodes, hosts } = placesOf(members, status);
   const own = new Map(group.flatMap((one) => (one.advice ? [[textOf(one.advice), one.advice]] : [])));
   const others = group.filter((one) => one.advice === null).map(({ member }) => member);
+  const blamed = new Set(group.flatMap((one) => (one.advice === null && one.finding?.diagnosis?.nodes) || []));
+  const cause = finding?.diagnosis && { ...finding.diagnosis, nodes: [...blamed] };
   const next = joined([
     ...own.values(),
-    ...(others.length > 0 ? [adviceFor(condition, [...new Set(others)], status)] : []),
+    ...(others.length > 0 ? [adviceFor({ condition, diagnosis: cause }, others, status)] : []),
   ]);
   const isAll = members.length > 1 && members.length === status.members.length;
   const subject = isAll ? `All ${members.length} nodes` : `${nodes} on ${hosts}`;
   return diagnosis(condition, {
-    cause: sentenceOf(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
+    cause: [
+      sentenceOf(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
+      ...(finding ? causeBehind(finding) : []),
+    ].join(' '),
     members,
     next,
   });
 }
 
-function atCluster({ condition, text: [cause], ofClients }: Finding, status: ClusterStatus): Diagnosis {
+function atCluster(finding: Finding, status: ClusterStatus): Diagnosis {
+  const { condition, ofClients } = finding;
+  const [cause] = finding.text;
+  const isBlamed = ({ nodeId }: MemberStatus) => finding.diagnosis?.nodes.some((node) => node.nodeId === nodeId);
   const hasExpired = ({ sample }: MemberStatus) =>
     (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
-  const members = condition === 'certificatesExpired' ? status.members.filter(hasExpired) : [];
+  const members = status.members.filter(condition === 'certificatesExpired' ? hasExpired : isBlamed);
   const holders = adviceForHolders(status, verdictOf(status).situation, (ofClients && SCARCE[ofClients.kind]) ?? []);
   const next =
     holders.length > 0
       ? joined(holders)
-      : adviceFor(ofClients && isInjected(ofClients, status) ? 'faultInjected' : condition, members, status);
+      : adviceFor(
+          ofClients && isInjected(ofClients, status) ? { condition: 'faultInjected' } : finding,
+          members,
+          status,
+        );
   const isOutage = ofClients && verdictOf(status).situation.clients.state === 'stopped';
   return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }
@@ -217,6 +225,5 @@ function placesOf(members: readonly MemberStatus[], status: ClusterStatus) {
   return {
     nodes: all(({ name }) => name),
     hosts: all((member) => hostOf(status, member)),
-    ports: all(({ clientPort }) => String(clientPort)),
   };
 }

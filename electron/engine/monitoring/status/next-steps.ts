@@ -1,8 +1,10 @@
-/** What mends each trouble that the observations show. Failures and views take their advice from here, so it follows from the cause. Pure. */
-import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+/** Advice that depends on what only a console knows, such as an unfinished change. The rest is in the catalog of causes. Pure. */
 import type { Alarm, AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { Runbook } from '../../../../cluster-node/shared/contract/common/runbooks.ts';
+import { type CauseName, causeOfAlarm, causeOfExit } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { adviceOn } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { causeOfShortage } from '../../../../cluster-node/shared/judgement/signs.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -32,12 +34,24 @@ const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
 const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
 const replace = ({ cluster, node, host }: Refusing): Remedy => ({ kind: 'replaceNode', cluster, node, host });
 
-const freeSpace = ({ node, host }: Refusing) =>
-  advice(`Free up some space on ${host}; ${node} resumes automatically.`, runbook('disk-full'));
-const raiseLimit = ({ node, host }: Refusing) =>
-  `Raise the open file limit for ${node} on ${host}; the node resumes automatically.`;
-const writeFiles = ({ cluster, node }: Refusing) =>
-  advice(`Apply the plan to rewrite the configuration and keys of ${node}.`, { kind: 'applyPlan', cluster });
+export const inCluster = (cluster: string, remedies: readonly Remedy[]) =>
+  remedies.map((remedy) => (remedy.kind === 'readRunbook' ? remedy : { ...remedy, cluster }));
+
+function fromCatalog(name: CauseName, { cluster, node, host }: Refusing): Advice {
+  const { text, remedies } = adviceOn({ name, nodes: [{ name: node, hostId: host }], details: { isDown: true } });
+  return advice(text, ...inCluster(cluster, remedies));
+}
+
+/** The node cannot run again until the cause is removed. */
+const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
+  'badConfig',
+  'keyUnreadable',
+  'outOfMemory',
+  'diskFull',
+  'outOfDescriptors',
+  'diskStoodDown',
+]);
+const BLOCKING_ALARMS: ReadonlySet<AlarmKind> = new Set(['diskFull', 'outOfDescriptors', 'activated']);
 
 const saveAndReplace = ({ node }: Refusing) =>
   advice(
@@ -90,18 +104,6 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
       kind: 'applyPlan',
       cluster,
     }),
-  badConfig: writeFiles,
-  keyUnreadable: writeFiles,
-  outOfMemory: (names) =>
-    advice(
-      `Check what is using memory on ${names.host}, and free or add memory; ${names.node} recovers automatically.`,
-      {
-        kind: 'showHost',
-        ...names,
-      },
-    ),
-  diskFull: freeSpace,
-  outOfDescriptors: raiseLimit,
   portUnavailable: ({ cluster, node, host }) =>
     advice(`Free the port on ${host} that is named in the log of ${node}; the node recovers automatically.`, {
       kind: 'showLog',
@@ -109,18 +111,10 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
       node,
     }),
   invariantViolated: afterViolation,
-  diskStoodDown: (names) =>
-    advice(
-      `Check the disk of ${names.node}. Start the node if the disk is healthy; otherwise replace the node.`,
-      { kind: 'startNode', cluster: names.cluster, node: names.node },
-      runbook('disk-or-host-dead'),
-    ),
 };
 
 /** The names are those of the member that the alarm is about. */
 const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: ClusterStatus) => Advice>>> = {
-  diskFull: freeSpace,
-  outOfDescriptors: raiseLimit,
   memoryShort: ({ cluster }, status) =>
     adviceForLeaseHolder(status) ??
     (status.cluster.settings?.quotaBytes === undefined
@@ -131,12 +125,6 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
           { kind: 'applyPlan', cluster },
           runbook('quota-reached'),
         )),
-  activated: ({ cluster }) =>
-    advice(
-      'Disarm the alarm that a client has activated.',
-      { kind: 'disarmAlarms', cluster },
-      runbook('quota-reached'),
-    ),
   peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
   peerLog: mendDisk,
   logDiffers: saveAndReplace,
@@ -164,7 +152,9 @@ export function adviceWhileDown(
     });
   const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
   const ofExit =
-    adviceOnError(names, { exitReason: exit, systemError }) ?? (exit && afterExit[exit]?.(names, status)) ?? null;
+    adviceOnError(names, { exitReason: exit, systemError }) ??
+    (exit && afterExit[exit]?.(names, status)) ??
+    (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // Continuing brings the node its data, and abandoning takes its fence away.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
@@ -201,10 +191,14 @@ function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   if (exit !== null) return [exit];
   if (service?.state === 'failed')
     return [advice(`Start ${member.name}.`, { kind: 'startNode', cluster: status.cluster.name, node: member.name })];
-  return (sample?.activeAlarms ?? []).flatMap((alarm) => adviceUnder(status, member, alarm) ?? []);
+  return (sample?.activeAlarms ?? []).flatMap(
+    (alarm) =>
+      adviceUnder(status, member, alarm) ??
+      (BLOCKING_ALARMS.has(alarm.kind) ? fromCatalog(causeOfAlarm(alarm), namesOf(status, member)) : []),
+  );
 }
 
-/** For an alarm that `member` raises. null: its own text is all that is known. */
+/** For an alarm that `member` raises. null: the console knows no more than the catalog. */
 export function adviceUnder(
   status: ClusterStatus,
   member: MemberStatus,
@@ -218,18 +212,13 @@ export function adviceUnder(
   );
 }
 
-const limits = {
-  cpu: { resource: 'CPU', settings: 'CPUQuota' },
-  memory: { resource: 'memory', settings: 'MemoryHigh and MemoryMax' },
-};
-
 /** For a node that stalls. null: its host has not reported that it waits for CPU or memory. */
 export function adviceWhileStarved(status: ClusterStatus, member: MemberStatus): Advice | null {
   const shortage = member.observation?.service.shortage;
   if (shortage === undefined) return null;
   const names = namesOf(status, member);
-  const { resource, settings } = limits[shortage];
-  const raise = `Raise any ${resource} limit on it (${settings} of its unit or slice, or the limit of its container), or limit the other programs on ${names.host}.`;
+  const resource = shortage === 'cpu' ? 'CPU' : 'memory';
+  const raise = textOf(fromCatalog(causeOfShortage[shortage], names));
   return advice(
     member.fresh
       ? `${names.node} is short of ${resource}. ${raise}`
@@ -238,7 +227,7 @@ export function adviceWhileStarved(status: ClusterStatus, member: MemberStatus):
   );
 }
 
-/** For a node that is cut off. null: neither an alarm nor a stall says why. */
+/** For a node that is cut off. null: no alarm says why. */
 export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
   const steps = status.members.flatMap((one) =>
     (one.sample?.activeAlarms ?? [])
@@ -247,13 +236,7 @@ export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): 
       )
       .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
   );
-  const known = steps[0] ?? adviceWhileStarved(status, member);
-  if (known || (member.sample?.eventLoopLagMs ?? 0) < LONG_PAUSE_MS) return known;
-  const names = namesOf(status, member);
-  return advice(
-    `${member.name} is stalling, so it may miss heartbeats. Check the CPU and memory of ${names.host} and their limits, and then the network.`,
-    { kind: 'showHost', ...names },
-  );
+  return steps[0] ?? null;
 }
 
 /** For a node that does not report. null: its host gives no sign of life, so power and network are to be checked. */

@@ -2,7 +2,12 @@
 import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
-import type { Absence, NodeEvidence, NodeReport } from '../../../../cluster-node/shared/judgement/evidence.ts';
+import {
+  type Absence,
+  longSilentIn,
+  type NodeEvidence,
+  type NodeReport,
+} from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { asSentence } from '../../state/failures/pure/wording.ts';
 import { isSilent, isSilentPeer, type MemberStatus, votes } from './member-status.ts';
 import { isObstacle, type ObservedCluster } from './observed-cluster.ts';
@@ -19,10 +24,14 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     nodeId,
     name,
     hostId,
+    hostName: observed.hosts.get(hostId)?.name,
+    clientPort: member.clientPort,
     report: sample && reportOf(sample, member, observed),
     absence,
     absenceText: failure ? asSentence(failure.message) : undefined,
+    exit: member.service ? { ...member.service, isRestarting: member.service.state === 'restarting' } : undefined,
     isDiskHanging,
+    lastSyncMs: sample?.fsyncLatency.p50Ms ?? sample?.slowSyncMs,
     syncWaitMs: sample?.writePendingMs,
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
     isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
@@ -44,6 +53,8 @@ function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: Observe
     votes: votes(member),
     alarms: sample.activeAlarms,
     refusals: sample.refusals,
+    pathFlaws: sample.pathFlaws,
+    longSilent: longSilentIn(sample.peers),
     crashes: sample.crashes,
     serving:
       sample.serving ?? earlierReport(stops(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),

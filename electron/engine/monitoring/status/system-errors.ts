@@ -1,19 +1,8 @@
 /** Words and advice for the system's errors that an operator mends on the host. Status and explanations share them. Pure. */
-import type { ExitReason } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import {
-  isDenied,
-  isUnresolved,
-  type SystemError,
-  systemErrorInWords,
-} from '../../../../cluster-node/shared/contract/common/system-error.ts';
+import { type Erred, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
+import { type SystemError, systemErrorInWords } from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-
-/** A service's state, the end of a run, or an alarm. */
-export interface Erred {
-  readonly exitReason?: ExitReason | undefined;
-  readonly systemError?: SystemError | undefined;
-}
 
 interface Names {
   readonly cluster?: string;
@@ -62,18 +51,6 @@ const words = {
     mend: ({ host }) => `Restore the address of ${host}, or enter the new address for the host and apply the plan`,
   },
 } as const satisfies Record<string, Words>;
-
-/** null: it is none of these errors. */
-export function errorKindOf({ exitReason, systemError }: Erred): keyof typeof words | null {
-  // The plan mends keys and configurations that may not be read.
-  if (exitReason === 'accessDenied' || (exitReason === undefined && isDenied(systemError))) return 'accessDenied';
-  if (exitReason === 'diskReadOnly') return 'readOnly';
-  if (systemError?.code === 'EFBIG') return 'fileTooLarge';
-  if (isUnresolved(systemError)) return 'nameUnresolved';
-  if (exitReason !== 'portUnavailable') return null;
-  if (systemError?.code === 'EADDRINUSE') return 'portTaken';
-  return systemError?.code === 'EADDRNOTAVAIL' ? 'addressMissing' : null;
-}
 
 export const withSystemError = (text: string, { systemError }: Erred) =>
   systemError ? `${text} (${systemErrorInWords(systemError)})` : text;

@@ -39,9 +39,9 @@ it.each<[string, string, Change[], number[][]?]>([
 });
 
 it.each([
-  ['cpu', frozen, /^node-2 is short of CPU.*CPUQuota/],
-  ['cpu', alone, /^node-2 is short of CPU.*CPUQuota/],
-  ['memory', frozen, /^node-2 is short of memory.*MemoryMax/],
+  ['cpu', frozen, /^Raise any CPU limit on node-2 .CPUQuota/],
+  ['cpu', alone, /^Raise any CPU limit on node-2 .CPUQuota/],
+  ['memory', frozen, /^Raise any memory limit on node-2.*MemoryMax/],
   ['memory', lost, /^node-2 was short of memory when host-2 last reported.*SSH/],
 ] as const)('advises raising the %s limit of a starved node, and no restart', (shortage, state, nextStep) => {
   const [diagnosis] = viewOf([{}, { ...state, service: { shortage } }, {}]).diagnoses ?? [];
@@ -83,7 +83,7 @@ it.each<[string, Change]>([
 it('does not restart starved nodes to regain the quorum', () => {
   const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
   const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);
-  expect(wayOut?.nextStep).toMatch(/^node-2 is short of CPU/);
+  expect(wayOut?.nextStep).toMatch(/^Raise any CPU limit on node-2 and node-3/);
 });
 
 it('blames a slow console on itself, also for its probes', () => {

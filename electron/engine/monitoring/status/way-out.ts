@@ -63,7 +63,7 @@ function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Ad
     ({ condition, health, node }) =>
       health !== 'note' && !node && condition !== 'noMargin' && conditions[condition].advice,
   );
-  return advised ? adviceFor(advised.condition, [], status) : null;
+  return advised ? adviceFor(advised, [], status) : null;
 }
 
 const UNRESPONSIVE: ReadonlySet<Diagnosis['kind']> = new Set(['cutOff', 'frozen', 'notReporting']);

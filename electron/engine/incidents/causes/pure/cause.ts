@@ -2,6 +2,7 @@
 import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseDescription } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
+import type { Sign } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Evidence, Facts } from '../../../../contract/causes.ts';
 import type { FaultPeriod } from '../../../../contract/history.ts';
 import type { metrics } from '../../../../contract/metrics.ts';
@@ -32,9 +33,7 @@ interface Strength {
   readonly silences?: readonly Silence[];
 }
 
-export interface Found extends Period {
-  /** Where the cause was. Empty: no host is to blame. */
-  readonly nodes: readonly NodeFacts[];
+export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
   /** A clause with what and where, but without the time. With a `subject`, the rest of that clause. */
   readonly text: string;
   /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
@@ -53,14 +52,10 @@ export interface Found extends Period {
   readonly includesLoad?: true;
   /** More exact than the cause's `brief`, the longest first. */
   readonly briefs?: readonly string[];
-  /** What to do, with at least one remedy. The remedies need not name the cluster. */
-  readonly advice: Advice;
+  /** Replaces the catalog's advice, if the records show more, such as the responsible client. It need not name the cluster. */
+  readonly advice?: Advice | undefined;
   /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
   readonly harm?: { readonly text: string; readonly weight: number };
-  /**
-   * Names of causes that can lead to this one. If one of them covers the same time, this becomes evidence for that one.
-   */
-  readonly symptomOf?: readonly CauseName[];
 }
 
 export interface Cause {
@@ -82,7 +77,11 @@ export interface Cause {
   against(facts: IndexedFacts): string | null;
 }
 
-export type Named = Found & { readonly name: CauseName; readonly cause: Cause & CauseDescription };
+export type Named = Found & {
+  readonly name: CauseName;
+  readonly cause: Cause & CauseDescription;
+  readonly advice: Advice;
+};
 
 export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);

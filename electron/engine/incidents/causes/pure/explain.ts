@@ -1,5 +1,6 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { adviceOn, diagnose, sourceOf } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Explanation, Facts, Finding } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
@@ -151,12 +152,14 @@ const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =
 
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {
-  return [...causes].flatMap(([name, cause]) =>
-    cause
-      .find(facts)
+  return [...causes].flatMap(([name, cause]) => {
+    const all = cause.find(facts).map((one) => ({ ...one, name, cause }));
+    const diagnosisOf = (one: Omit<Named, 'advice'>) =>
+      diagnose(one, () => all.filter((other) => sharedMs(one, other) > lengthOf(one) / 2));
+    return all
       .filter((one) => overlap(one, facts))
-      .map((one) => ({ ...one, name, cause })),
-  );
+      .map((one) => ({ ...one, advice: one.advice ?? adviceOn(diagnosisOf(one), facts.nodes) }));
+  });
 }
 
 /** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
@@ -182,15 +185,11 @@ function canExplain({ cause, harm, includesLoad }: Named, effect: Effect | null)
 
 export function withSymptomsFolded(all: readonly Named[]): Named[] {
   const byName = Map.groupBy(all, ({ name }) => name);
-  const isAtSamePlace = (source: Named, one: Named) =>
-    source.nodes.length === 0 || one.nodes.length === 0 || source.nodes.some((node) => one.nodes.includes(node));
   const covers = (source: Period, one: Period) =>
     contains(source, one) || sharedMs(source, one) > lengthOf(one) * COVERED_RATIO;
-  const sourceOf = (one: Named) =>
-    one.symptomOf
-      ?.flatMap((name) => byName.get(name) ?? [])
-      .find((source) => source !== one && covers(widened(source, NEAR_MS), one) && isAtSamePlace(source, one));
-  const symptoms = Map.groupBy(all, sourceOf);
+  const symptoms = Map.groupBy(all, (one) =>
+    sourceOf(one, (name) => byName.get(name)?.filter((source) => covers(widened(source, NEAR_MS), one)) ?? []),
+  );
   return (symptoms.get(undefined) ?? []).map((one) => ({
     ...one,
     evidence: [...one.evidence, ...(symptoms.get(one) ?? []).flatMap(({ evidence }) => evidence.slice(0, 1))],

@@ -8,9 +8,8 @@ import {
   LINK_FLAW_AGAIN_MS,
   type LinkFlaw,
 } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { COMMON_RATIO, commonEnds } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { alarmsFor } from './endings.ts';
 import {
   eventsOf,
@@ -43,12 +42,8 @@ const LOOK_BACK_MS = 10_000;
 const RESEND_MS = 150;
 /** A lossy link can stall for a second or two. Only longer silences count as cuts if they follow each other. */
 const OWN_CUT_MS = 3000;
-/** A node is at fault if this share of the problems is on its links. */
-const COMMON_RATIO = 0.85;
 /** A round trip of this length is slow on any link. */
 export const SLOW_TRIP_MS = 250;
-/** A saturated or lossy link can deliver nothing for this long between late heartbeats. */
-export const MAX_SILENCE_MS = 10_000;
 /** A queue fills if the round trip grows by this factor in two samples in a row. */
 const FILLING_RATIO = 1.2;
 
@@ -209,24 +204,8 @@ function findInterruptions(facts: IndexedFacts) {
   });
 }
 
-/**
- * The node that the links have in common. If there is none, it is unknown which end is at fault, so all ends are named.
- */
-export function placeOf(episodes: readonly (Link & Period)[]): { nodes: NodeFacts[]; words: string } {
-  const ends = [...new Set(episodes.flatMap(({ sender, receiver }) => [sender, receiver]))].sort(
-    (a, b) => a.memberSlot - b.memberSlot,
-  );
-  const weightAt = (node: NodeFacts) =>
-    total(
-      episodes.filter(({ sender, receiver }) => sender === node || receiver === node),
-      lengthOf,
-    );
-  const common = ends.filter((node) => weightAt(node) >= total(episodes, lengthOf) * COMMON_RATIO);
-  const nodes = common.length > 0 ? common : ends;
-  const names = listed(nodes.map(({ name }) => name));
-  if (nodes.length === 1) return { nodes, words: `the links of ${names}` };
-  return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
-}
+export const placeOf = (episodes: readonly (Link & Period)[]) =>
+  commonEnds(episodes.map((link) => ({ ends: [link.sender, link.receiver], weight: lengthOf(link) })));
 
 export const hasCuts = (facts: IndexedFacts) =>
   interruptions(facts).some((group) => group.cut.length > 0 && overlap(group, facts));
@@ -255,11 +234,6 @@ export function signOfInterruption(facts: IndexedFacts): string | null {
 export function signOfFlaw(facts: IndexedFacts, isMeant: (flaw: LinkFlaw) => boolean): string | null {
   const found = flawsOf(facts).find((one) => isMeant(one.flaw) && overlap(widened(one, LINK_FLAW_AGAIN_MS), facts));
   return found ? `${found.receiver.name} reported "${found.text}"` : null;
-}
-
-/** `text` says what to look for. The check of hosts tries each link. */
-export function checkLinks({ nodes }: IndexedFacts, text: string): Advice {
-  return advice(text, { kind: 'checkHosts', hosts: [...new Set(nodes.map(({ hostName }) => hostName))] });
 }
 
 /** What all nodes measured of each other within the period. */

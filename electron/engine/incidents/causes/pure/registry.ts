@@ -4,10 +4,7 @@
  */
 import { catalog, type CauseName } from '../../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Cause } from './cause.ts';
-import { accessDenied } from './rules/access-denied.ts';
-import { addressChanged } from './rules/address-changed.ts';
 import { alarmActivated } from './rules/alarm-activated.ts';
-import { alarmRaised } from './rules/alarm-raised.ts';
 import { catchUp } from './rules/catch-up.ts';
 import { certificatesExpired } from './rules/certificates-expired.ts';
 import { clientHoarding } from './rules/client-hoarding.ts';
@@ -16,16 +13,11 @@ import { clientsLoad } from './rules/clients-load.ts';
 import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
 import { clockStepped } from './rules/clock-stepped.ts';
 import { cpuStarved } from './rules/cpu-starved.ts';
-import { dataLost } from './rules/data-lost.ts';
 import { diskFailed } from './rules/disk-failed.ts';
 import { diskFull } from './rules/disk-full.ts';
-import { failed } from './rules/failed.ts';
 import { failover } from './rules/failover.ts';
 import { faultInjected } from './rules/fault-injected.ts';
-import { filesUnusable } from './rules/files-unusable.ts';
 import { historyCompacted } from './rules/history-compacted.ts';
-import { hostRestarted } from './rules/host-restarted.ts';
-import { killed } from './rules/killed.ts';
 import { largePacketsLost } from './rules/large-packets-lost.ts';
 import { leasesRevoked } from './rules/leases-revoked.ts';
 import { linkCut } from './rules/link-cut.ts';
@@ -34,37 +26,34 @@ import { linkSlow } from './rules/link-slow.ts';
 import { lockHeld } from './rules/lock-held.ts';
 import { majorityGone } from './rules/majority-gone.ts';
 import { memoryPressure } from './rules/memory-pressure.ts';
-import { nameUnresolved } from './rules/name-unresolved.ts';
-import { outOfDescriptors } from './rules/out-of-descriptors.ts';
-import { outOfMemory } from './rules/out-of-memory.ts';
 import { packetsCorrupted } from './rules/packets-corrupted.ts';
 import { paused } from './rules/paused.ts';
 import { peerRefused } from './rules/peer-refused.ts';
 import { quotaReached } from './rules/quota-reached.ts';
+import { reported } from './rules/reported.ts';
 import { requestRefused } from './rules/request-refused.ts';
 import { slowDisk } from './rules/slow-disk.ts';
 import { snapshot } from './rules/snapshot.ts';
-import { stopped } from './rules/stopped.ts';
 import { unheard } from './rules/unheard.ts';
 
 const rules: Readonly<Record<CauseName, Cause>> = {
   faultInjected,
-  hostRestarted,
-  outOfMemory,
-  accessDenied,
+  hostRestarted: reported.hostRestarted,
+  outOfMemory: reported.outOfMemory,
+  accessDenied: reported.accessDenied,
   diskFailed,
-  outOfDescriptors,
-  filesUnusable,
-  dataLost,
-  killed,
-  failed,
-  stopped,
+  outOfDescriptors: reported.outOfDescriptors,
+  filesUnusable: reported.filesUnusable,
+  dataLost: reported.dataLost,
+  killed: reported.killed,
+  failed: reported.failed,
+  stopped: reported.stopped,
   diskFull,
   memoryPressure,
   paused,
   slowDisk,
-  addressChanged,
-  nameUnresolved,
+  addressChanged: reported.addressChanged,
+  nameUnresolved: reported.nameUnresolved,
   peerRefused,
   packetsCorrupted,
   largePacketsLost,
@@ -88,7 +77,7 @@ const rules: Readonly<Record<CauseName, Cause>> = {
   requestRefused,
   majorityGone,
   unheard,
-  alarmRaised,
+  alarmRaised: reported.alarmRaised,
   clockStepped,
 };
 

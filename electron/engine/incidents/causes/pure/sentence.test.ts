@@ -22,7 +22,12 @@ test('an outage that goes on is told up to now', () => {
   expect(sentence()).toBe(
     'Writes stopped for 40 s from 14:02:20 until now: node-1 (the leader) and node-2 were frozen.',
   );
-  expect(explain(facts).causes[0]?.remedies).toContainEqual({ kind: 'restartNode', cluster: 'orders', node: 'node-1' });
+  expect(explain(facts).causes[0]?.remedies).toContainEqual({
+    kind: 'restartNode',
+    host: 'db1',
+    cluster: 'orders',
+    node: 'node-1',
+  });
 });
 
 test('an outage that is over says each time once', () => {

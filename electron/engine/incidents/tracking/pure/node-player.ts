@@ -2,7 +2,9 @@
 import {
   isRefusal,
   LINK_FLAW_AGAIN_MS,
+  type PathFlaw,
   type PeerRefusal,
+  RecentPathFlaws,
 } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
@@ -24,6 +26,7 @@ export interface NodeMoment {
   /** Why it did not run. */
   readonly absence: { readonly way: RunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
+  readonly pathFlaws?: readonly PathFlaw[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
@@ -32,7 +35,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
   );
-  const refusalsAt = refusalPlayerOf(node.events);
+  const flawsAt = flawPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
   let next = 0;
   return (atUnixMs) => {
@@ -52,7 +55,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
       isStill,
       absence: null,
       alarms: withFigures(alarmsAt(atUnixMs), sample),
-      refusals: refusalsAt(atUnixMs),
+      ...flawsAt(atUnixMs),
     };
   };
 }
@@ -77,15 +80,20 @@ export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) =
 }
 
 /** A refusal that is not recorded again has ended. */
-function refusalPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => PeerRefusal[] {
+function flawPlayerOf(
+  events: readonly RecordedEvent[],
+): (atUnixMs: number) => Pick<NodeMoment, 'refusals' | 'pathFlaws'> {
+  const paths = new RecentPathFlaws();
   const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
   let next = 0;
   return (atUnixMs) => {
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { flaw, memberSlot } = event;
+      if (flaw && memberSlot) paths.record(memberSlot, flaw, event.atUnixMs);
       if (flaw && memberSlot && isRefusal(flaw)) latest.set(memberSlot, { memberSlot, flaw, atUnixMs: event.atUnixMs });
     }
-    return [...latest.values()].filter((one) => atUnixMs - one.atUnixMs <= LINK_FLAW_AGAIN_MS + 2 * STEP_MS);
+    const refusals = [...latest.values()].filter((one) => atUnixMs - one.atUnixMs <= LINK_FLAW_AGAIN_MS + 2 * STEP_MS);
+    return { refusals, pathFlaws: paths.at(atUnixMs) };
   };
 }
 

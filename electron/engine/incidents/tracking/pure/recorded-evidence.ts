@@ -112,6 +112,7 @@ function reportOf(moment: NodeMoment, sample: RecordedSample, electionTimeoutMs:
     votes: !stops(alarms, 'votes'),
     alarms,
     refusals: moment.refusals,
+    pathFlaws: moment.pathFlaws,
     serving: isStalled ? { ...serving, stalledMs: STALLED_MS } : serving,
   };
 }

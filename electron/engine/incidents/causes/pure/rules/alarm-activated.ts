@@ -1,5 +1,4 @@
 /** A client activated one of etcd's alarms. It is part of the replicated state, so no host is to blame. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal, weights } from '../cause.ts';
 import { alarmsFor } from '../endings.ts';
 import { isCurrent } from '../facts.ts';
@@ -17,11 +16,6 @@ export const alarmActivated: Cause = {
       harm: { text: 'Puts were refused', weight: weights.allClients },
       evidence: episode.parts.map((alarm) =>
         inJournal(alarm, alarm.node, `${alarm.node.name} refused puts because of the alarm.`),
-      ),
-      advice: advice(
-        'Find out who set the alarm and why, and then disarm it.',
-        { kind: 'disarmAlarms' },
-        { kind: 'readRunbook', runbook: 'quota-reached' },
       ),
     })),
   against: (facts) => (isCurrent(facts) ? 'No node reported an activated alarm.' : null),

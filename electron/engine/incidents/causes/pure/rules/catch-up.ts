@@ -1,5 +1,4 @@
 /** A node fetched a snapshot, or worked through slots that the others had decided long before. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { during, endingAt, episodesOf, periodOf } from '../periods.ts';
@@ -19,8 +18,6 @@ export const catchUp: Cause = {
           inChart(episode, nodeSeries(facts.nodes, 'appliedUpTo'), `${node.name} was behind the other nodes.`),
           ...during(fetched, episode).map((event) => inJournal(event, node, `${node.name} ${event.text}.`)),
         ],
-        advice: advice(`Wait until ${node.name} is in sync before you stop another node.`, { kind: 'showStatus' }),
-        symptomOf: ['slowDisk', 'cpuStarved', 'paused', 'linkCut', 'linkLossy', 'linkSlow'],
       }));
     }),
   against: (facts) =>

@@ -1,5 +1,6 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
 import { isRefusalByPeer } from '../../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { adviceOn } from '../../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { wayToRenew } from '../../../../../contract/certificates.ts';
 import type { Period } from '../../../../../contract/period.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
@@ -67,7 +68,7 @@ function ofCluster(facts: IndexedFacts): Found[] {
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
       advice: advice(
-        "Check the hosts' clocks. If they are correct, replace the certificates, and distribute the new client certificates.",
+        adviceOn({ name: 'certificatesExpired', nodes: [] }).text,
         wayToRenew(facts.clusterName, facts.keys),
         runbook,
       ),

@@ -1,6 +1,7 @@
 /** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
 import { isBroken, type PathState } from '../../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { LONG_SYNC_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { adviceOn } from '../../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
@@ -11,24 +12,12 @@ import { namesOf } from '../words.ts';
 /** A probe's result is this old at most. */
 const STALE_MS = 4000;
 
-const symptomOf = [
-  'certificatesExpired',
-  'peerRefused',
-  'outOfDescriptors',
-  'largePacketsLost',
-  'linkLossy',
-  'cpuStarved',
-  'addressChanged',
-  'nameUnresolved',
-] as const;
-
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
-const openPort = (host: string) =>
-  advice(`Open the client port in the firewall of ${host} and in any firewall on the network path.`, runbook);
+const openPort = (nodes: readonly NodeFacts[]) => adviceOn({ name: 'clientPortBlocked', nodes });
 
-const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (host: string) => Advice]>>> = {
-  dropped: ['got no reply, which suggests a firewall', openPort],
-  rejected: ['were rejected, which suggests a firewall', openPort],
+const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend?: (host: string) => Advice]>>> = {
+  dropped: ['got no reply, which suggests a firewall'],
+  rejected: ['were rejected, which suggests a firewall'],
   unresolved: [
     'failed, because the host name did not resolve',
     (host) => advice(`Fix name resolution for ${host} in DNS or in /etc/hosts.`, runbook),
@@ -118,8 +107,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
       evidence: probers.map((by) =>
         inJournal(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
       ),
-      advice: mend(node.hostName),
-      symptomOf,
+      advice: mend?.(node.hostName) ?? openPort([node]),
     };
   });
 }
@@ -146,8 +134,9 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
       remark: `connections to the client port ${how}`,
       harm: cannotConnect(false),
       evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
-      advice: mend(namesOf(parts.map(({ node }) => ({ name: node.hostName })))),
-      symptomOf: [...symptomOf, 'linkCut', 'linkSlow', 'paused'],
+      advice:
+        mend?.(namesOf(parts.map(({ node }) => ({ name: node.hostName })))) ?? openPort(parts.map(({ node }) => node)),
+      symptomOf: ['linkCut', 'linkSlow', 'paused'],
     };
   });
 }

@@ -1,4 +1,5 @@
 /** Clients were refused again and again for who they are: their user, its permissions, or their certificate. */
+import { adviceOn } from '../../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import type { Cause } from '../cause.ts';
 import { ifCounted, type Refusal, turnedAway } from '../refusals.ts';
@@ -15,18 +16,12 @@ const refusals: readonly Refusal[] = [
   {
     call: 'unauthenticated',
     why: 'authentication is enabled, and the requests had no valid user',
-    advice: advice(
-      "Check the client's password, and make it log in again if its token has expired. If it has no user, create one or disable authentication.",
-      runbook,
-    ),
+    advice: adviceOn({ name: 'clientsUnauthorized', nodes: [] }),
   },
   {
     call: 'denied',
     why: 'authentication is enabled, and the user is unknown or lacks the permission',
-    advice: advice(
-      "Create the client's user if it is missing, and make sure that one of its roles has permission for these keys.",
-      runbook,
-    ),
+    advice: adviceOn({ name: 'clientsUnauthorized', nodes: [], details: { isDenied: true } }),
   },
   {
     handshake: 'untrusted',

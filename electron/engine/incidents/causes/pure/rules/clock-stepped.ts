@@ -1,5 +1,4 @@
 /** A node's wall clock jumped. The protocol runs on monotonic clocks, so this shifts the times in its log and delays nothing. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { eventsOf, wasAway } from '../facts.ts';
 import { signOfFlaw } from '../links.ts';
@@ -16,10 +15,6 @@ export const clockStepped: Cause = {
           ...moment,
           nodes: [node],
           text: `${node.name}'s clock on ${node.hostName} jumped ${ms < 0 ? 'back' : 'ahead'} by ${duration(Math.abs(ms))}`,
-          advice: advice(`Keep the clock of ${node.hostName} synchronized with NTP.`, {
-            kind: 'checkHosts',
-            hosts: [node.hostName],
-          }),
           evidence: [inJournal(moment, node, `${node.name} ${text}.`)],
         };
       }),

@@ -1,7 +1,6 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { BUSY_CPU_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { waitsForCpu } from '../../../../../../cluster-node/shared/judgement/evidence.ts';
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import {
@@ -67,9 +66,6 @@ export const cpuStarved: Cause = {
     ),
 };
 
-const freeCpu = ({ name, hostName }: NodeFacts) =>
-  `Limit the other programs on ${hostName}, and remove any CPU limit on ${name}.`;
-
 /** The node gets too little CPU time to record anything, but its host reports why. */
 function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
   const { standstill, present, name, hostName } = node;
@@ -81,8 +77,6 @@ function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
       nodes: [node],
       text: `${name} on ${hostName} was starved of CPU`,
       evidence: [inChart(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
-      advice: advice(freeCpu(node), { kind: 'checkHosts', hosts: [hostName] }),
-      symptomOf: ['memoryPressure'],
     },
   ];
 }
@@ -106,10 +100,6 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       `it waited for a CPU ${share(deniedMs)} of the time`,
       isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
     ),
-    advice: advice(
-      isStolen ? `Assign dedicated CPUs to ${node.hostName}, or move it to another hypervisor.` : freeCpu(node),
-      { kind: 'checkHosts', hosts: [node.hostName] },
-    ),
     evidence: [
       inChart(
         episode,
@@ -122,9 +112,7 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
         `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
       ),
     ],
-    symptomOf: [
-      'memoryPressure',
-      ...(standsOut(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
-    ],
+    details: { isHostShort: isStolen },
+    symptomOf: standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'],
   };
 }

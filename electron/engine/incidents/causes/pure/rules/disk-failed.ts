@@ -1,22 +1,11 @@
 /** The disk answered with errors or damaged the log, or its file system became read-only. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inJournal } from '../cause.ts';
-import { alarmed, endings, ifExitsAreKnown } from '../endings.ts';
+import { exitsAndAlarms, ifExitsAreKnown } from '../endings.ts';
 import type { NodeFacts } from '../facts.ts';
 import { signOnHost } from '../signs.ts';
 
-const mend = ({ name, hostName }: NodeFacts) =>
-  advice(
-    `Check the kernel log on ${hostName} (dmesg), and repair the file system. If the disk cannot be trusted, replace ${name}.`,
-    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
-  );
-
 export const diskFailed: Cause = {
-  find: (facts) => [
-    ...endings(facts, { cause: 'diskFailed', mend }),
-    ...alarmed(facts, { cause: 'diskFailed', mend, says: () => 'could not read back its log from its disk' }),
-    ...facts.nodes.flatMap(unnoticed),
-  ],
+  find: (facts) => [...exitsAndAlarms(facts, 'diskFailed'), ...facts.nodes.flatMap(unnoticed)],
   sign: (facts) => signOnHost(facts, ['drive', 'array']),
   against: (facts) => ifExitsAreKnown(facts, 'No node encountered a disk error or a read-only file system.'),
 };
@@ -28,5 +17,5 @@ function unnoticed(node: NodeFacts): Found[] {
   const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };
   const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} does not accept writes.`)];
   const text = `the file system of ${name} on ${hostName} was read-only`;
-  return [{ ...period, nodes: [node], text, evidence, advice: mend(node) }];
+  return [{ ...period, nodes: [node], text, evidence }];
 }

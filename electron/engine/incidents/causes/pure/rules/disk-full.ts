@@ -1,6 +1,5 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { FULL_DISK_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, inJournal } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import { endings } from '../endings.ts';
@@ -15,21 +14,14 @@ const FILLING = { ratio: 0.01, ms: 60_000 };
 /** Growth before a pause of this length had another reason. */
 const PAUSE_MS = 15_000;
 
-const mend = ({ hostName }: NodeFacts) =>
-  advice(`Free up space on the data disk of ${hostName}, but do not delete anything in the data directory.`, {
-    kind: 'readRunbook',
-    runbook: 'disk-full',
-  });
-
 export const diskFull: Cause = {
   find: (facts) => [
-    ...endings(facts, { cause: 'diskFull', mend }),
+    ...endings(facts, 'diskFull'),
     ...facts.nodes.flatMap((node) =>
       episodesOf([...node.samples, ...node.reports].filter(({ isDiskFull }) => isDiskFull)).map((episode) => ({
         ...periodOf(episode),
         nodes: [node],
         text: `${node.name}'s disk on ${node.hostName} was full`,
-        advice: mend(node),
         evidence: [
           inJournal(episode, node, `${node.name} had no space for its log and stopped voting.`),
           inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space on the data disk on ${node.hostName}.`),
@@ -79,7 +71,6 @@ function filledUp(node: NodeFacts): Found[] {
       nodes: [node],
       text: `${name}'s disk on ${hostName} filled up`,
       remark: remarks(`its usage ${growth}`, neighbourOf(node, period, 'disk')),
-      advice: mend(node),
       evidence: [
         inChart(period, hostSeries(node, 'diskUsedRatio'), `Used space on the data disk on ${hostName} ${growth}.`),
       ],

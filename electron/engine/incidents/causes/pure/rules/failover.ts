@@ -1,5 +1,4 @@
 /** An operator moved the leadership. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inAudit } from '../cause.ts';
 import { leadersIn } from '../effect.ts';
 import { periodOf } from '../periods.ts';
@@ -14,9 +13,6 @@ export const failover: Cause = {
         nodes: [],
         text: `${act.who} requested a leadership transfer`,
         time: facts.at(act.fromUnixMs),
-        advice: advice('A short pause is normal during a failover. Check that the cluster has a leader.', {
-          kind: 'showStatus',
-        }),
         evidence: [inAudit(act)],
       })),
   against: (facts) =>

@@ -26,7 +26,7 @@ export const faultInjected: Cause = {
 
 const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>
   toUnixMs >= nowUnixMs
-    ? advice('Heal the fault, or wait until it expires.', { kind: 'healFaults' })
+    ? undefined
     : advice('The fault has ended. No action is needed if the cluster is healthy.', { kind: 'showStatus' });
 
 /** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */

@@ -2,7 +2,7 @@
 import type { Period } from '../../../../../contract/period.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
-import { checkLinks, flawsOf, hasCuts, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
+import { flawsOf, hasCuts, ifLinksAreKnown, interruptions, placeOf, signOfInterruption } from '../links.ts';
 import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
@@ -22,11 +22,6 @@ export const largePacketsLost: Cause = {
           text: `${words} lost large packets`,
           remark: 'small packets got through, which suggests an MTU that is too large for the path',
           evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, text)),
-          advice: checkLinks(
-            facts,
-            'Find the largest packet size that gets through between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU accordingly. Allow ICMP, so that path MTU discovery works. Existing connections may stay stalled, so restart any client that still times out.',
-          ),
-          symptomOf: ['cpuStarved'],
         };
       }),
   isFoundAsAnother: (facts) =>

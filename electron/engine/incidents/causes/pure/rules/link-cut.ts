@@ -3,7 +3,6 @@
 import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Cause, inJournal, type Silence } from '../cause.ts';
 import {
-  checkLinks,
   hasFlaws,
   interruptions,
   type LinkEpisode,
@@ -62,7 +61,6 @@ export const linkCut: Cause = {
           strength: { silences: cut.map(silenceOf) },
           text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
           remark: isOneWay ? `nothing arrived ${ways}` : undefined,
-          advice: checkLinks(facts, 'Check for a firewall rule or a route that blocks access to the peer port.'),
           evidence: cut.map((link) =>
             inJournal(
               link,
@@ -70,7 +68,7 @@ export const linkCut: Cause = {
               `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
             ),
           ),
-          symptomOf: ['addressChanged', 'packetsCorrupted', ...(mayBeStarvation ? (['cpuStarved'] as const) : [])],
+          symptomOf: mayBeStarvation ? ['cpuStarved'] : [],
         };
       }),
   isFoundAsAnother: hasFlaws,

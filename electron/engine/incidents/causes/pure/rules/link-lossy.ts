@@ -1,8 +1,8 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
+import { MAX_SILENCE_MS } from '../../../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { type IndexedFacts, isUnread, longestPauseMs, type Sample, wasAway } from '../facts.ts';
 import {
-  checkLinks,
   hasCuts,
   hasFlaws,
   interruptions,
@@ -10,7 +10,6 @@ import {
   type LinkEpisode,
   linksOf,
   longestSilenceMs,
-  MAX_SILENCE_MS,
   placeOf,
   reportsIn,
   signOfInterruption,
@@ -95,12 +94,7 @@ export const linkLossy: Cause = {
         strength: lossOn(group.parts),
         text: `${words} lost packets`,
         remark: unread ? `pauses of the host cannot be excluded without the flight record of ${unread}` : undefined,
-        advice: checkLinks(
-          facts,
-          'Check for errors and drops on the interfaces (ip -s link) and on the switches between the hosts, and for traffic that saturates the link. If only the leader is affected, fail over to another node.',
-        ),
         evidence,
-        symptomOf: ['cpuStarved', 'packetsCorrupted'],
       };
     }),
   isFoundAsAnother: (facts) => hasFlaws(facts) || hasCuts(facts),

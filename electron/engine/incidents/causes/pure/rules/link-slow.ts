@@ -1,8 +1,10 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_SILENCE_MS } from '../../../../../../cluster-node/shared/judgement/evidence.ts';
+import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { type IndexedFacts, isUnread, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
-import { badEpisodes, checkLinks, type LinkEpisode, linksOf, MAX_SILENCE_MS, placeOf, SLOW_TRIP_MS } from '../links.ts';
+import { badEpisodes, type LinkEpisode, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
 import { during, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
 import { highest, limitOver, median, total, usual } from '../statistics.ts';
 import { duration, namesOf } from '../words.ts';
@@ -34,9 +36,9 @@ function withoutRecord(facts: IndexedFacts, nodes: readonly NodeFacts[]): Partia
   return {
     briefs: [`slow network or host at ${namesOf(unread)}`],
     remark: `an overloaded host cannot be excluded without the flight record of ${namesOf(unread)}`,
-    advice: checkLinks(
-      facts,
+    advice: advice(
       `Check the network of ${hosts} for a bandwidth limit, packet loss or traffic that saturates the link. If the network is healthy, check for a shortage of CPU or memory.`,
+      { kind: 'checkHosts', hosts: [...new Set(facts.nodes.map(({ hostName }) => hostName))] },
     ),
   };
 }
@@ -66,10 +68,6 @@ export const linkSlow: Cause = {
           nodes,
           strength: { delayMs: (roundTripMs ?? 0) / 2 },
           text: `${words} took ${duration(roundTripMs)} per round trip`,
-          advice: checkLinks(
-            facts,
-            'Check for traffic that saturates the link, a bandwidth limit, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
-          ),
           evidence: group.parts.map((link) =>
             inChart(
               link,
@@ -77,7 +75,6 @@ export const linkSlow: Cause = {
               `${link.receiver.name} measured ${duration(median(link.parts, tripMs))} to ${link.sender.name} and back, of which pauses explain ${duration(median(link.parts, ({ pauseMs }) => pauseMs))}.`,
             ),
           ),
-          symptomOf: ['cpuStarved', 'linkCut', 'linkLossy', 'largePacketsLost', 'packetsCorrupted'],
           ...withoutRecord(facts, nodes),
         };
       });

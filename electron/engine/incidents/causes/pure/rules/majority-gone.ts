@@ -1,5 +1,4 @@
 /** Too few nodes could vote together. Other causes say why each one could not. */
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { withoutMajority } from '../effect.ts';
 import { wasAway } from '../facts.ts';
@@ -13,7 +12,6 @@ export const majorityGone: Cause = {
       ...period,
       nodes: [],
       text: 'the cluster had no majority',
-      advice: advice('Bring back enough nodes to form a majority.', { kind: 'readRunbook', runbook: 'no-quorum' }),
       evidence: [
         inChart(
           period,

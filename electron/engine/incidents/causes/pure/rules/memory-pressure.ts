@@ -5,7 +5,6 @@ import {
   LONG_PAUSE_MS,
 } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import { ifExitsAreKnown } from '../endings.ts';
@@ -107,40 +106,28 @@ function memoryStalls(node: NodeFacts): Stall[] {
     : past;
 }
 
-function describe({ name, hostName }: NodeFacts, stalls: readonly Stall[]): { use: string; nextStep: string } {
-  const full = stalls.flatMap((stall) => stall.full);
-  const raise = `Raise the memory limit of ${name} on ${hostName} (MemoryHigh and MemoryMax of its unit or slice, or the limit of its container).`;
+function describe(full: readonly Sample[], waitedMs: number): string {
   if (full.some(isGroupFull))
-    return {
-      use: `its control group used ${percent(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`,
-      nextStep: raise,
-    };
-  if (full.length > 0)
-    return {
-      use: `its host used ${percent(highest(full, (one) => one.memoryUsedRatio))} of its memory`,
-      nextStep: `Add memory to ${hostName}, or limit its other programs.`,
-    };
-  const waitedMs = total(stalls, (stall) => stall.waitedMs);
-  return {
-    use:
-      waitedMs > 0
-        ? `processes in its slice waited ${duration(waitedMs)} for memory`
-        : 'its control group was waiting for memory',
-    nextStep: `${raise} If it has no limit, add memory to ${hostName}.`,
-  };
+    return `its control group used ${percent(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`;
+  if (full.length > 0) return `its host used ${percent(highest(full, (one) => one.memoryUsedRatio))} of its memory`;
+  return waitedMs > 0
+    ? `processes in its slice waited ${duration(waitedMs)} for memory`
+    : 'its control group was waiting for memory';
 }
 
 function stallsOf(node: NodeFacts): Found[] {
   const { name, hostName } = node;
   return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
-    const { use, nextStep } = describe(node, parts);
+    const full = parts.flatMap((stall) => stall.full);
+    const waitedMs = total(parts, (stall) => stall.waitedMs);
+    const use = describe(full, waitedMs);
     return {
       ...period,
       nodes: [node],
       text: `${name} on ${hostName} was short of memory`,
+      details: { isHostShort: full.length > 0 && !full.some(isGroupFull) },
       remark: remarks(use, neighbourOf(node, period, 'memory')),
       evidence: [inChart(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
-      advice: advice(nextStep, { kind: 'checkHosts', hosts: [hostName] }),
     };
   });
 }

@@ -38,7 +38,7 @@ test('a node that the watchdog ended late was frozen from its last sample on', (
   expect(explain(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
 
-test('a node that was stopped and then cannot start has both causes, and is to be started', () => {
+test('a node that was stopped and then cannot start has both causes, and needs its files back', () => {
   node(2).samples.splice(21);
   node(2).lastRun = {
     way: 'stopped',
@@ -49,7 +49,7 @@ test('a node that was stopped and then cannot start has both causes, and is to b
   expect(sentence()).toContain(
     'could not read its key or certificate file at 14:02:30 and has not started again; node-2 on db2 was stopped;',
   );
-  expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showLog', 'showPlan', 'startNode']);
+  expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
 });
 
 test('an alarm lasts until it is over, or until its run ends', () => {
@@ -183,7 +183,7 @@ test.for([false, true])('power is to be checked only if the host does not answer
 test('disks that are slow together get one next step', () => {
   const steps = () => [...new Set(explain(facts).causes.map(({ nextStep }) => nextStep))];
   suffer([1], { fsyncP50Ms: 600, commitP99Ms: 900 });
-  expect(steps()).toEqual([expect.stringContaining('replace node-1')]);
+  expect(steps()).toEqual([expect.stringContaining('the disk of db1')]);
   suffer([2, 3], { fsyncP50Ms: 600 });
   expect(steps()).toEqual([expect.stringContaining('db1, db2 and db3 have in common')]);
 });

@@ -1,14 +1,12 @@
 /** TLS found that bytes between two nodes had changed on the way, which TCP's checksum had let pass. */
+import { CORRUPTION } from '../../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
-import { checkLinks, flawsOf, ifLinksAreKnown, placeOf, signOfFlaw } from '../links.ts';
+import { flawsOf, ifLinksAreKnown, placeOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf, widened } from '../periods.ts';
 
 /** Each time, the connection ends, and it takes a moment until the next one carries messages. */
 const RECONNECT_MS = 1000;
-/** A corrupted handshake is not told from a lost one, so the findings of one episode can be this far apart. */
-const APART_MS = 10_000;
-const LEAST_FINDINGS = 2;
 
 export const packetsCorrupted: Cause = {
   losesRequests: true,
@@ -16,8 +14,8 @@ export const packetsCorrupted: Cause = {
     const found = flawsOf(facts).flatMap((one) =>
       one.flaw === 'corrupted' ? { ...one, ...widened(one, RECONNECT_MS) } : [],
     );
-    return episodesOf(found, APART_MS)
-      .filter(({ parts }) => parts.length >= LEAST_FINDINGS)
+    return episodesOf(found, CORRUPTION.maxGapMs - 2 * RECONNECT_MS)
+      .filter(({ parts }) => parts.length >= CORRUPTION.minFindings)
       .map((episode) => {
         const { nodes, words } = placeOf(episode.parts);
         const told = new Map(episode.parts.map((flaw) => [`${flaw.receiver.name} ${flaw.text}`, flaw]));
@@ -27,10 +25,6 @@ export const packetsCorrupted: Cause = {
           text: `${words} corrupted packets`,
           remark: 'TLS refused them, so no data was damaged',
           evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
-          advice: checkLinks(
-            facts,
-            'Check the network interfaces and their offloading (ethtool -k), and any tunnels or switches.',
-          ),
         };
       });
   },

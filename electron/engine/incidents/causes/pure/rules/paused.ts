@@ -1,6 +1,6 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { advice, joined } from '../../../../state/failures/pure/advice.ts';
+import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
 import { endings, showLog } from '../endings.ts';
@@ -14,7 +14,7 @@ const SHORTEST_MS = 300;
 export const paused: Cause = {
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
-    ...endings(facts, { cause: 'paused', mend }).map((one) => ({ ...one, symptomOf: ['memoryPressure'] as const })),
+    ...endings(facts, 'paused'),
   ],
   sign: (facts) =>
     signAbove(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
@@ -43,23 +43,12 @@ function pastPauses(node: NodeFacts): Found[] {
         ...pause,
         nodes: [node],
         ...(isBusy ? busy(node) : frozen(node)),
-        advice: isBusy
-          ? advice(
-              `Check what ${node.name} was doing at that time, such as a compaction or a large request.`,
-              showLog(node),
-            )
-          : mend(node),
         evidence: [
           inChart(
             sample,
             nodeSeries([node], 'eventLoopLagMs'),
             `${node.name} paused for ${duration(lengthOf(pause))}; within ${duration(sample.spanMs)} ${cpu}.`,
           ),
-        ],
-        symptomOf: [
-          'memoryPressure',
-          'cpuStarved',
-          ...(isBusy ? (['snapshot', 'catchUp', 'clientsLoad'] as const) : []),
         ],
       };
     });
@@ -77,23 +66,18 @@ function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
       nodes: [node],
       time: `${facts.at(period.fromUnixMs)} and has not resumed`,
       evidence: [inChart(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
-      symptomOf: ['memoryPressure', 'cpuStarved'],
-      advice: joined([
-        mend(node),
-        advice(`Restart ${node.name} if it stays frozen.`, { kind: 'restartNode', node: node.name }),
-      ]),
+      details: { isDown: true },
     },
   ];
 }
 
 const frozen = ({ name }: NodeFacts) => ({ text: 'was frozen', subject: { name, plural: 'were frozen' } });
-const busy = ({ name }: NodeFacts) => ({
+const busy = (node: NodeFacts) => ({
   text: 'was busy with one task',
-  subject: { name, plural: 'were each busy with one task' },
-});
-
-const mend = (node: NodeFacts) =>
-  advice(
-    `Find out what is suspending processes on ${node.hostName}: a signal, a CPU or memory limit, swapping, or a pause or migration of the machine.`,
+  subject: { name: node.name, plural: 'were each busy with one task' },
+  advice: advice(
+    `Check what ${node.name} was doing at that time, such as a compaction or a large request.`,
     showLog(node),
-  );
+  ),
+  symptomOf: ['snapshot', 'catchUp', 'clientsLoad'] as const,
+});

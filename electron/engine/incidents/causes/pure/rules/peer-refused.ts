@@ -2,45 +2,20 @@
 import { isRefusal, type LinkFlaw } from '../../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import { listed } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodesAtFault, refusedLink } from '../../../../../../cluster-node/shared/judgement/peer-refusals.ts';
-import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
-import { showLog } from '../endings.ts';
 import type { NodeFacts } from '../facts.ts';
 import { type Flaw, ifLinksAreKnown, refusalsOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf } from '../periods.ts';
 import { namesOf } from '../words.ts';
 import { hadWrongClock } from './certificates-expired.ts';
 
-const putBack = (node: NodeFacts) =>
-  advice(`Check the plan to see which files of ${node.name} differ, then apply it.`, { kind: 'showPlan' });
-
 /** The most telling first. */
-const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) => Advice])[] = [
-  [
-    'data',
-    'its data is older than before or on another disk, or its release cannot read the log',
-    ({ name }) =>
-      advice(`Follow the instructions in the alarm. A node that has lost data must not vote, so replace ${name}.`, {
-        kind: 'readRunbook',
-        runbook: 'disk-or-host-dead',
-      }),
-  ],
-  [
-    'identity',
-    'another node or cluster responds at its address, or it has the certificate of another node or cluster',
-    putBack,
-  ],
-  [
-    'expired',
-    'its certificate has expired, or a clock is wrong',
-    () =>
-      advice('Check the clocks, then replace the certificates.', {
-        kind: 'readRunbook',
-        runbook: 'certificates-expired',
-      }),
-  ],
-  ['certificate', 'its certificate was issued by another CA', putBack],
+const reasons: readonly (readonly [LinkFlaw, why: string])[] = [
+  ['data', 'its data is older than before or on another disk, or its release cannot read the log'],
+  ['identity', 'another node or cluster responds at its address, or it has the certificate of another node or cluster'],
+  ['expired', 'its certificate has expired, or a clock is wrong'],
+  ['certificate', 'its certificate was issued by another CA'],
 ];
 
 const linkOf = ({ flaw, sender, receiver }: Flaw) =>
@@ -54,10 +29,6 @@ function clockBehind(nodes: readonly NodeFacts[]) {
     text: `the ${clock} of ${listed(hosts)} ${hosts.length > 1 ? 'were' : 'was'} behind`,
     remark: `${namesOf(nodes)} refused the cluster's certificates as not valid yet`,
     briefs: [`wrong ${clock} on ${namesOf(nodes)}`, `wrong ${clock}`],
-    advice: advice(`Set the ${clock} of ${listed(hosts)}, and enable NTP. Nodes reconnect automatically.`, {
-      kind: 'checkHosts',
-      hosts,
-    }),
   };
 }
 
@@ -75,7 +46,7 @@ export const peerRefused: Cause = {
       const [node] = nodes;
       if (node === undefined) return [];
       const others = flaws.flatMap(({ sender, receiver }) => [sender, receiver]).filter((one) => !nodes.includes(one));
-      const [way, why, mend] = ways.find(([one]) => flaws.some(({ flaw }) => flaw === one)) ?? [];
+      const [way, why] = reasons.find(([one]) => flaws.some(({ flaw }) => flaw === one)) ?? [];
       const did = refused.has(node) ? `was refused by ${namesOf(others)}` : `refused ${namesOf(others)}`;
       const told = new Map(flaws.map((flaw) => [`${flaw.receiver.name} reported: ${flaw.text}`, flaw]));
       return {
@@ -90,7 +61,7 @@ export const peerRefused: Cause = {
             ? why
             : way && `because of their ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
         evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
-        advice: mend?.(node) ?? advice(`See the log of ${node.name} for the reason.`, showLog(node)),
+        details: { refusal: atFault.get((behind[0] ?? node).memberSlot) },
         symptomOf: flaws.some(({ flaw }) => flaw === 'expired') && !hadWrongClock(facts) ? ['certificatesExpired'] : [],
         ...(behind.length > 0 && clockBehind(behind)),
       };

@@ -6,10 +6,9 @@ import {
   LONG_SYNC_MS,
   PAUSES_PER_SYNC,
   SLOW_SYNC_MS,
+  STALLED_SYNC_MS,
 } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
-import { adviceForSharedStorage } from '../../../../monitoring/status/shared-storage.ts';
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import {
@@ -22,14 +21,13 @@ import {
   type Sample,
   standsOut,
 } from '../facts.ts';
-import { during, type Episode, episodesOf, lengthOf, periodOf, sharedMs, widened } from '../periods.ts';
+import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { signAbove } from '../signs.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
 const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
-/** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
-const STALL_MS = 500;
+/** Syncs that are shorter than `STALLED_SYNC_MS` must stay slow for this long. */
 const LASTING_MS = 1500;
 /** One sync takes a few requests to the device. */
 const REQUESTS_PER_SYNC = 4;
@@ -43,29 +41,13 @@ const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0
 
 const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} per sync`);
 
-const mend = ({ name, hostName }: NodeFacts) =>
-  advice(
-    `Keep other programs off the data disk of ${hostName}, and remove any I/O limit. If the disk stays slow, move or replace ${name}.`,
-    { kind: 'checkHosts', hosts: [hostName] },
-    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
-  );
-
 export const slowDisk: Cause = {
   find: (facts) => {
     const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
-    const byNode = facts.nodes.map((node) =>
-      [
-        ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
-        ...unrecorded(node),
-      ].sort((a, b) => a.fromUnixMs - b.fromUnixMs),
-    );
-    return byNode.flat().map((one) => {
-      const together = byNode
-        .flatMap((own) => during(own, one))
-        .filter((other) => sharedMs(one, other) > lengthOf(one) / 2);
-      const hosts = together.flatMap(({ nodes }) => nodes.map(({ hostName }) => hostName));
-      return { ...one, advice: adviceForSharedStorage(hosts) ?? one.advice };
-    });
+    return facts.nodes.flatMap((node) => [
+      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+      ...unrecorded(facts, node),
+    ]);
   },
   sign: (facts) =>
     signAbove(facts, ({ longestSyncMs }) => longestSyncMs, {
@@ -88,7 +70,7 @@ export const slowDisk: Cause = {
 function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
   // A sync that was interrupted by a pause may end in the next sample.
   const isStalled = (sample: Sample) =>
-    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALL_MS;
+    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALLED_SYNC_MS;
   const slow = node.samples.filter(
     (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
   );
@@ -109,8 +91,8 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
     text: `${node.name}'s disk on ${node.hostName} ${did}`,
     strength:
       isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
+    details: currentHang(facts, node),
     remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
-    advice: mend(node),
     evidence: [
       inChart(
         episode,
@@ -123,10 +105,14 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
       ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC
         ? []
         : (['memoryPressure', 'cpuStarved'] as const)),
-      'diskFull',
       ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
     ],
   };
+}
+
+function currentHang({ nodes }: IndexedFacts, node: NodeFacts): Found['details'] {
+  const isCommitting = nodes.some((other) => other !== node && other.samples.at(-1)?.believedLeader);
+  return hangOf(node) ? { hangs: isCommitting ? 'alone' : 'inOutage' } : {};
 }
 
 function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
@@ -141,19 +127,19 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: s
 }
 
 /** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
-function unrecorded(node: NodeFacts): Found[] {
+function unrecorded(facts: IndexedFacts, node: NodeFacts): Found[] {
   const hang = hangOf(node);
   const pending =
-    hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALL_MS)
+    hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALLED_SYNC_MS)
       ? [{ ...hang, syncMs: lengthOf(hang) }]
       : [];
-  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
+  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALLED_SYNC_MS && !isDiskFull);
   return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
     ...periodOf(episode),
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
     strength: { stalledMs: lengthOf(episode) },
-    advice: mend(node),
+    details: currentHang(facts, node),
     evidence: [
       inChart(
         episode,

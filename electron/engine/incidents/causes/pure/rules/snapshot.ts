@@ -1,6 +1,5 @@
 /** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
 
-import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { ifExitsAreKnown } from '../endings.ts';
 import { eventsOf } from '../facts.ts';
@@ -20,10 +19,6 @@ export const snapshot: Cause = {
         nodes: [],
         text: `${namesOf(episode.parts.map(({ node }) => node))} wrote a snapshot`,
         time: facts.at(episode.fromUnixMs),
-        advice: advice('Snapshots are routine. If they delay commits, compact the history to make them smaller.', {
-          kind: 'readRunbook',
-          runbook: 'quota-reached',
-        }),
         evidence: episode.parts.map((event) =>
           inJournal(event, event.node, `${event.node.name} ${event.text} in ${duration(lengthOf(event))}.`),
         ),

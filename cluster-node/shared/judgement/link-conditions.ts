@@ -1,0 +1,95 @@
+/** The rows of the table of conditions for links that fail although both ends respond. */
+import { LINK_FLAW_AGAIN_MS, type LinkFlaw, type RefusalReason } from '../contract/cluster/link-flaws.ts';
+import { commonEnds, CORRUPTION } from './causes/diagnosis.ts';
+import { type Condition, ofCluster, ofNode, quoted } from './condition.ts';
+import { mayWorkWhile } from './evidence.ts';
+import { nodesAtFault } from './peer-refusals.ts';
+
+const ofLink = {
+  health: 'warn',
+  incident: ['nodeDown', 'warn'],
+  formerly: 'nodeCutOff',
+  diagnosis: ['cutOff', 'bad'],
+} as const;
+const refused = { ...ofLink, cause: 'peerRefused', ifPlanned: 'expected', alertAfterUnits: 1 } as const;
+const ofPath = {
+  ...ofLink,
+  alertAfterUnits: 3,
+  explains: ['dropped', 'closed', 'unanswered', 'timedOut', 'stalled', 'handshake'],
+} as const;
+
+export const refusalConditions = {
+  clockBehind: {
+    ...refused,
+    rule: atFaultFor({ clock: "According to that clock, the cluster's certificates are not valid yet." }),
+    says: ['has a clock that is behind', 'had a clock that was behind'],
+  },
+  certificateRefused: {
+    ...refused,
+    rule: atFaultFor({
+      expired: 'Peer connections are refused, because a certificate has expired or the clock is ahead.',
+      certificate: 'Peer connections are refused, because a certificate is not trusted or the clock is wrong.',
+    }),
+    says: ['has a certificate problem', 'had a certificate problem'],
+  },
+  peerRefused: {
+    ...refused,
+    rule: atFaultFor({
+      data: 'Data has been lost, or the release is too old.',
+      identity: 'Another node or cluster responds at the peer address.',
+      unknown: 'The peers respond, but reject the connection.',
+    }),
+    says: ['is refused by other nodes', 'was refused by other nodes'],
+  },
+} as const satisfies Record<string, Condition>;
+
+/** These are about the cluster, so that nodes which see different links send the same alert. */
+export const pathConditions = {
+  packetsCorrupted: {
+    ...ofPath,
+    rule: onPathsWith('corrupted', 'TLS detects and rejects corrupted packets'),
+    cause: 'packetsCorrupted',
+    says: ['has links that corrupt packets', 'had links that corrupted packets'],
+  },
+  largePacketsLost: {
+    ...ofPath,
+    rule: onPathsWith('largePackets', 'Only small packets get through'),
+    cause: 'largePacketsLost',
+    says: ['has links that lose large packets', 'had links that lost large packets'],
+  },
+} as const satisfies Record<string, Condition>;
+
+function onPathsWith(wanted: LinkFlaw, text: string): Condition['rule'] {
+  return ofCluster(({ nodes, faults = [] }) => {
+    const links = nodes.flatMap((node) =>
+      (node.report?.pathFlaws ?? []).flatMap(({ memberSlot, flaw, agoMs }) => {
+        const peer = nodes.find((one) => one.memberSlot === memberSlot);
+        if (flaw !== wanted || !peer || (peer.absence !== null && !mayWorkWhile[peer.absence])) return [];
+        const isSilent =
+          !node.report?.hears.includes(memberSlot) || peer.report?.hears.includes(node.memberSlot) === false;
+        return { ends: [node, peer], weight: 1, agoMs, isSilent };
+      }),
+    );
+    const isCurrent = ({ agoMs, isSilent }: (typeof links)[number]) =>
+      isSilent ? agoMs <= 2 * LINK_FLAW_AGAIN_MS : wanted === 'corrupted' && agoMs <= CORRUPTION.maxGapMs;
+    const isChance = wanted === 'corrupted' && links.length < CORRUPTION.minFindings;
+    // A node cannot tell an injected fault from a real one.
+    if (isChance || !links.some(isCurrent) || faults.length > 0) return null;
+    // A node that knows only its own links would always blame itself.
+    if (nodes.filter(({ report }) => report).length < 2) return quoted(`${text}.`);
+    const place = commonEnds(links);
+    return { ...quoted(`${text} on ${place.words}.`), sign: { nodes: place.nodes } };
+  });
+}
+
+function atFaultFor(texts: Partial<Record<RefusalReason, string>>): Condition['rule'] {
+  return ofNode(({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
+    if (refusedLinks.length === 0 || (absence !== null && !mayWorkWhile[absence])) return null;
+    if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
+    const reason = nodesAtFault(refusedLinks).get(memberSlot);
+    // Certificates that have really expired have a row of their own.
+    if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
+    const text = reason && texts[reason];
+    return text !== undefined && { ...quoted(text), sign: { details: { refusal: reason } } };
+  });
+}

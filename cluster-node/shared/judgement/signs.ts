@@ -1,0 +1,55 @@
+/** What the evidence of one moment shows about the cause of a finding. undefined: too little to name a cause. */
+import type { ClientFinding } from '../contract/clients/client-service.ts';
+import type { Alarm } from '../contract/common/alarms.ts';
+import { LONG_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
+import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
+import { commonEnds, type Sign } from './causes/diagnosis.ts';
+import type { Occurrence, Situation } from './condition.ts';
+import type { NodeEvidence } from './evidence.ts';
+
+export const causeOfShortage = { cpu: 'cpuStarved', memory: 'memoryPressure' } as const;
+
+export function signOfAbsence({ absence, exit, shortage }: NodeEvidence): Occurrence['sign'] {
+  if (absence === 'frozen' && shortage) return { name: causeOfShortage[shortage] };
+  const details = { isDown: !exit?.isRestarting };
+  return absence === 'exited' && exit?.exitReason ? { name: causeOfExit(exit), details } : { details };
+}
+
+export function signOfAlarm(alarm: Alarm, nodes: readonly NodeEvidence[]): Occurrence['sign'] {
+  const name = causeOfAlarm(alarm);
+  if (name !== 'peerRefused') return { name, details: { isAlarm: true } };
+  return { name, nodes: nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
+}
+
+export function signOfRefusal({ kind }: ClientFinding): Occurrence['sign'] {
+  if (kind !== 'unauthenticated' && kind !== 'denied') return undefined;
+  return { name: 'clientsUnauthorized', details: { isDenied: kind === 'denied' } };
+}
+
+/** A link is cut only if both ends are running, it has long been silent, and neither end has found another reason. */
+export function signOfCut(node: NodeEvidence, { nodes }: Situation): Occurrence['sign'] {
+  const starved = node.shortage && { name: causeOfShortage[node.shortage] };
+  if ((node.pauseMs ?? 0) >= LONG_PAUSE_MS) return starved;
+  const running = nodes.filter(({ report }) => report?.pathFlaws?.length === 0);
+  const links = running.flatMap((receiver) =>
+    running
+      .filter(({ memberSlot }) => receiver.report?.longSilent?.includes(memberSlot))
+      .map((sender) => ({ ends: [sender, receiver], weight: 1 })),
+  );
+  if (links.some(({ ends }) => ends.includes(node))) return { name: 'linkCut', nodes: commonEnds(links).nodes };
+  // A host that is merely busy does not cut a node off.
+  return node.isHostBusy && node.shortage === 'cpu' ? undefined : starved;
+}
+
+/** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
+export function signsOfSlowDisks({ nodes }: Situation): Sign<NodeEvidence>[] {
+  const isSlow = ({ syncWaitMs = 0, lastSyncMs = 0, pauseMs = 0 }: NodeEvidence) =>
+    syncWaitMs - pauseMs >= STALLED_SYNC_MS || lastSyncMs - pauseMs >= SLOW_SYNC_MS;
+  return nodes
+    .filter((node) => node.report?.votes && isSlow(node))
+    .map((node) => ({ name: 'slowDisk', nodes: [node] }));
+}
+
+/** Otherwise the disks have nothing to write, so an idle disk is not known to be healthy. */
+export const isCommitting = ({ quorum, clients }: Situation) =>
+  quorum.hasQuorum === true && clients.state !== 'stopped';
