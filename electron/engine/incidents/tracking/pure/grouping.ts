@@ -5,6 +5,8 @@
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MOST_SYMPTOMS } from '../../../../contract/incidents.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { contains, lengthOf, overlap, widened } from '../../causes/pure/periods.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 
 /** The worst comes first. */
@@ -14,6 +16,8 @@ export type Group = readonly [KeptSymptom, ...KeptSymptom[]];
 const APART_MS = 5000;
 const LONGEST_LEAD_MS = 60_000;
 const LONGEST_TAIL_MS = 15_000;
+/** Outages that are further apart are separate, even if the cluster was impaired between them. */
+const MAX_PAUSE_MS = 20_000;
 const MOST_REPEATS = 20;
 
 const rankOf = ({ condition }: KeptSymptom) => (condition ? conditionNames.indexOf(condition) : conditionNames.length);
@@ -41,9 +45,62 @@ export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
       core.push(other);
       [fromUnixMs, toUnixMs] = [Math.min(fromUnixMs, other.beganAtUnixMs), Math.max(toUnixMs, endOf(other))];
     }
-    groups.push(withFewRepeats(group));
+    groups.push(group);
   }
-  return groups;
+  return withPhasesJoined(groups, symptoms).map(withFewRepeats);
+}
+
+const isFeltByClients = (one: KeptSymptom) =>
+  isOutage(one) || one.kind === 'clientsImpaired' || one.kind === 'slowCommits';
+
+const spanOf = (symptoms: readonly KeptSymptom[]): Period => ({
+  fromUnixMs: Math.min(...symptoms.map(({ beganAtUnixMs }) => beganAtUnixMs)),
+  toUnixMs: Math.max(...symptoms.map(endOf)),
+});
+
+/** With two causes, one outage changes its symptoms as the leader moves, and lets a few writes through in between. */
+function withPhasesJoined(groups: readonly Group[], all: readonly KeptSymptom[]): Group[] {
+  const spans = new Map(groups.map((group) => [group, spanOf(group)]));
+  const joined: Group[] = [];
+  for (const worst of spans.keys()) {
+    spans.delete(worst);
+    let group = worst;
+    while (group.some(isFeltByClients) && !standsAlone(worst[0])) {
+      const [known, reach] = [group, widened(spanOf(group), MAX_PAUSE_MS)];
+      const [next] =
+        spans.entries().find(([other, span]) => overlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
+      if (next === undefined) break;
+      spans.delete(next);
+      group = [...group, ...next];
+    }
+    joined.push(group);
+  }
+  return joined;
+}
+
+function isPhaseOf(group: Group, other: Group, all: readonly KeptSymptom[]): boolean {
+  const isRelated = (one: KeptSymptom) => !standsAlone(one) && one.clusterId === group[0].clusterId;
+  if (!isRelated(other[0])) return false;
+  const felt = spanOf(group.filter(isOutage(group[0]) ? isOutage : isFeltByClients));
+  if (!isOutage(other[0])) {
+    // A symptom that is still open may yet last for days.
+    const span = spanOf(other);
+    return (
+      span.toUnixMs < Infinity &&
+      overlap(widened(spanOf(group), APART_MS / 2), span) &&
+      contains(widened(felt, LONGEST_LEAD_MS), span)
+    );
+  }
+  const next = spanOf(other.filter(isOutage));
+  const pause = {
+    fromUnixMs: Math.min(felt.toUnixMs, next.toUnixMs),
+    toUnixMs: Math.max(felt.fromUnixMs, next.fromUnixMs),
+  };
+  // The cluster has not recovered if another symptom lasts through the pause.
+  return (
+    lengthOf(pause) <= MAX_PAUSE_MS &&
+    all.some((one) => isRelated(one) && contains(widened(spanOf([one]), APART_MS / 2), pause))
+  );
 }
 
 /** Keeps the first and the last times of a symptom that comes and goes. The first outage takes over those left out. */

@@ -117,6 +117,20 @@ describe('an incident', () => {
     expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 25, 90])).toHaveLength(2);
   });
 
+  it('is one outage although a dead link and a slow disk change its symptoms', () => {
+    const cut: Spell = ['nodeCutOff', first, 10, 49];
+    expect(after(cut, ['notCommitting', orders, 12, 22], ['noQuorum', orders, 33, 49])).toEqual([
+      '1 orders had no quorum 12-49; node-1 of orders was cut off from the leader; orders did not commit writes',
+    ]);
+    expect(after(cut, ['notCommitting', orders, 12, 22], ['clientsImpaired', orders, 23, 49])).toHaveLength(1);
+    expect(
+      after(['nodeCutOff', first, 10, 20], ['slowCommits', orders, 20, 35], ['notCommitting', orders, 35, 49]),
+    ).toHaveLength(1);
+    expect(
+      after(['nodeCutOff', first, 10, 70], ['noQuorum', orders, 12, 22], ['noQuorum', orders, 60, 70]),
+    ).toHaveLength(2);
+  });
+
   it('takes in the troubles of its hosts, but not those of other hosts and clusters, nor certificates', () => {
     const host = ({ hostId }: Subject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
     const beside = (condition: ConditionName, subject: Subject) =>
@@ -164,9 +178,9 @@ it('keeps an outage however often a minor problem recurs', () => {
 });
 
 it('keeps the number of an incident when a later one takes over one of its symptoms', () => {
-  expect(after(['nodeDown', first, 10, 30], ['slowCommits', orders, 28, 44], ['noQuorum', orders, 40, 60])).toEqual([
-    '2 orders had no quorum 40-60; orders committed slowly',
-    '1 node-1 of orders was down 10-30',
+  expect(after(['nodeDown', first, 10, 60], ['slowCommits', orders, 58, 84], ['noQuorum', orders, 80, 100])).toEqual([
+    '2 orders had no quorum 80-100; orders committed slowly',
+    '1 node-1 of orders was down 10-60',
   ]);
 });
 
