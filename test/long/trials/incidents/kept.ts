@@ -31,7 +31,7 @@ export async function keep(testbed: Testbed, trial: Trial, path: string): Promis
  * The folder's trials, with what today's rules make of their recordings. What an open console showed stays as it was.
  * The bundle was made after the healing, so it lacks what only the status of a sick node told.
  */
-export async function* keptIn(folder: string): AsyncGenerator<Trial> {
+export async function* keptIn(folder: string): AsyncGenerator<Trial & { readonly facts: Facts }> {
   const names = readdirSync(folder).filter((name) => name.endsWith('.json'));
   for (const path of names.sort().map((name) => join(folder, name.slice(0, -'.json'.length)))) {
     const { trial, cluster } = JSON.parse(readFileSync(`${path}.json`, 'utf8')) as Kept;
@@ -44,6 +44,12 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial> {
     const thresholds = thresholdsSchema.parse({});
     const found = replay({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, trend, thresholds });
     const incidents = trial.glances === null ? new IncidentLog(found).incidents : trial.incidents;
-    yield { ...trial, incidents, explanation: explain({ ...facts, incidents: [...incidents] }) };
+    const times = incidents.map((one) => ({
+      clusterId: one.clusterId,
+      beganAtUnixMs: one.beganAtUnixMs,
+      endedAtUnixMs: one.endedAtUnixMs,
+    }));
+    const known = { ...facts, incidents: times };
+    yield { ...trial, incidents, facts: known, explanation: explain(known) };
   }
 }

@@ -1,0 +1,52 @@
+/** Replays the flight records of real incidents through the post-mortem, the status and the alerts. */
+import { expect, it } from 'vitest';
+import type { CauseName } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
+import { explain } from '../../../electron/engine/incidents/causes/pure/explain.ts';
+import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
+import { type IncidentRecord, readRecord, recordNames } from '../../fixtures/incidents/records.ts';
+
+/** Naming no cause would always agree. The evidence for these is plain, so the status and an alert must name them. */
+const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
+  'addressChanged',
+  'alarmActivated',
+  'clientPortBlocked',
+  'clientsUnauthorized',
+  'diskFull',
+  'largePacketsLost',
+  'packetsCorrupted',
+  'peerRefused',
+  'quotaReached',
+]);
+
+it.each(recordNames())('%s', (name) => {
+  const { facts, truths, found: before } = readRecord(name);
+  const causes = explain(facts).causes.map(({ cause, nodeIds, explains = false }) => ({ cause, nodeIds, explains }));
+  const isTrue = (one: IncidentRecord['found'][number]) => truths.some(({ cause }) => cause === one.cause);
+  const falseReasons = (all: IncidentRecord['found']) => all.filter((one) => one.explains && !isTrue(one));
+
+  for (const { explains, ...right } of before.filter(isTrue))
+    expect(causes, 'a right cause stays').toContainEqual(
+      expect.objectContaining(explains ? { ...right, explains } : right),
+    );
+  expect(falseReasons(before), 'no wrong cause is added').toEqual(expect.arrayContaining(falseReasons(causes)));
+  if (before[0] && isTrue(before[0])) expect(causes[0], 'the main cause stays right').toSatisfy(isTrue);
+
+  const seconds = [...liveSecondsOf(facts)];
+  const diagnoses = seconds.flatMap(({ status }) => verdictOf(status).findings.flatMap((one) => one.diagnosis ?? []));
+  const ofStatus = new Set(diagnoses.map((one) => one.name));
+  const ofAlerts = new Set(seconds.flatMap(({ alerts }) => alerts.flatMap(({ advice }) => advice?.cause ?? [])));
+  const ofPostMortem = causes.map(({ cause }) => cause);
+  expect(ofPostMortem, 'the status agrees').toEqual(expect.arrayContaining([...ofStatus]));
+  expect(ofPostMortem, 'the alerts agree').toEqual(expect.arrayContaining([...ofAlerts]));
+
+  for (const { name: cause, nodes } of diagnoses) {
+    const blamed = causes.flatMap((one) => (one.cause === cause ? one.nodeIds : []));
+    const { nodeId } = facts.nodes.find(({ memberSlot }) => memberSlot === nodes[0]?.memberSlot) ?? {};
+    if (nodes.length === 1 && blamed.length > 0) expect(blamed, `the node with ${cause}`).toContain(nodeId);
+  }
+  for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
+    expect(ofStatus).toContain(cause);
+    expect(ofAlerts).toContain(cause);
+  }
+});
