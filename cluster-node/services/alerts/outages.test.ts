@@ -190,13 +190,13 @@ test('an outage that flickered does not count towards the next, which gets the a
 test.each([
   ['CPU', { isHostBusy: true }],
   ['memory', { slowSyncShortage: 'memory' }],
-] as const)('syncs that are slow because of a %s shortage are not paged as a slow disk', async (_, shortage) => {
+] as const)('syncs that are slow because of a %s shortage are not paged as a slow disk', async (resource, shortage) => {
   const site = await calm();
   const serving = { ...quiet, writesTimeOutForMs: 9000 };
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 900, slowSyncPauseMs: 700, ...shortage, serving });
   await site.run(40);
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
-  expect(lines.join()).toMatch(/Main cause: all 3 nodes keep stalling.*What to do: Raise any memory/);
+  expect(lines.join()).toMatch(new RegExp(`Main cause: all 3 nodes keep stalling.*What to do: Raise any ${resource}`));
 });
 
 test('corrupted packets that cut off one node after another are one alert, which blames none of them', async () => {

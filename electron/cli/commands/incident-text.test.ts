@@ -77,5 +77,5 @@ test.each([
   calmDown();
   suffer([1], { isDiskFull: 1, commitP99Ms: 2000 });
   for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
-  expect(summaryOf(explain(facts)).join().includes('data disk of db2')).toBe(isAdvised);
+  expect(summaryOf(explain(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
