@@ -9,7 +9,7 @@ export const clusterKeysViewSchema = z.object({
   authorityKey: z.enum(['onlyHere', 'copied', 'missing']),
   /**
    * `paused`: both authorities are trusted while clients move. `keepsFormer`: likewise, and the key of the other one is
-   * not here. `superseded`: another console began it, and this one has only the older key. null: no replacement is
+   * not here. `superseded`: another console began it, and this one lacks the new key. null: no replacement is
    * unfinished.
    */
   replacement: z.enum(['interrupted', 'paused', 'keepsFormer', 'superseded']).nullable(),

@@ -125,7 +125,10 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [
-    ...(status.runningChange ? [] : unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
+    // A running change may finish what is open, but it cannot bring this console up to date.
+    ...(status.runningChange && !status.behind
+      ? []
+      : unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
     ...sayNoRecord(status),
     ...sayUnmanaged(status),
     ...sayDamagedKeys(status),

@@ -63,7 +63,7 @@ function knownIn(folder: string): Known | null {
   const own = authorities.find((certificate) => isPair({ certificate, key: read('ca.key') }));
   const rotation = files.includes(ROTATION_FILE) ? rotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
   const { copied, leftOut } = readNotes(folder);
-  const isSuperseded = own !== undefined && own !== authorities.at(-1) && !rotation?.authority;
+  const isSuperseded = authorities.length > 1 && own !== authorities.at(-1) && !rotation?.authority;
   const replacing = rotation?.phase === 'handOut' ? 'paused' : 'interrupted';
   const keepsFormer = own !== undefined && authorities.length > 1 ? 'keepsFormer' : null;
   const ends = files
