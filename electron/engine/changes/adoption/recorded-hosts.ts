@@ -22,8 +22,18 @@ export function hostOf(store: FleetStore, found: readonly FoundOnHost[], member:
     hostOfNode(found, member.nodeId) ??
     (before ? store.getHost(before.hostId) : null) ??
     store.listHosts().find(isThere) ??
-    null
+    emptiedHost(store, found, member)
   );
+}
+
+/**
+ * The only host with the node's addresses, which this console reaches at another SSH port. If it has other nodes, the
+ * two ports may lead to different machines.
+ */
+function emptiedHost(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
+  const [only, ...others] = store.listHosts().filter((host) => nodeAddressesOf(host).address === member.address);
+  if (only?.address !== member.host.address || only.user !== member.host.user || others.length > 0) return null;
+  return found.some(({ host, nodes }) => host.hostId === only.hostId && nodes.length > 0) ? null : only;
 }
 
 /** The hosts on which to look for the node. This console may log in to its host at another address or as another user. */

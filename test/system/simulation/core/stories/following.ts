@@ -140,6 +140,14 @@ describe('a console follows', () => {
     expect(readFileSync(keyFile(bob, 'secrets.json'), 'utf8')).toContain('real.example/secret');
   });
 
+  story('a node onto its emptied host, which it reaches at another SSH port', async (_ann, stage) => {
+    stage.empty(3);
+    const bob = await stage.newConsole([1, 2]);
+    const { hostId } = await bob.calls.hosts.add({ ...stage.loginOf('host-3'), port: 2222 });
+    await bob.adopt();
+    expect((await current(bob)).nodes[2]?.hostId).toBe(hostId);
+  });
+
   story('before it judges the removal of a host', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
@@ -266,7 +274,20 @@ describe('a console stays behind, and changes nothing', () => {
     expect((await current(bob)).unfinished).toEqual([saying('the nodes trust the CA SHA256:')]);
     expect(readFileSync(keyFile(bob, 'ca.pem'), 'utf8')).toBe(trusted);
     await bob.adopt();
-    expect((await current(bob)).unfinished).toEqual([saying('the new key is not on this computer')]);
+    const keyless = await stage.newConsole();
+    await keyless.adopt();
+    for (const desk of [bob, keyless])
+      expect((await current(desk)).unfinished).toEqual([saying('the new key is not on this computer')]);
+  });
+
+  story('and says so while another console holds the lock', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage, [1, 2, 3]);
+    await ann.reaches('Catch up', replace(ann, 3, 4));
+    ann.close();
+    expect(await current(bob)).toMatchObject({
+      change: { state: 'running' },
+      unfinished: [saying('This console is behind')],
+    });
   });
 
   story('if a later release has written the record', async (ann, stage) => {
