@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
 import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import { type ClusterView, failureSchema } from '../../../electron/contract/model.ts';
 import { certificatesIn } from '../../../electron/engine/state/certificates/certificates.ts';
 import type { Checks } from './checks.ts';
 import { Operator, shareKey } from './operator.ts';
@@ -14,6 +14,8 @@ import type { World } from './world.ts';
 /** Two consoles never look at the same instant, so only a difference that lasts counts. */
 const ATTEMPTS = 5;
 const ATTEMPT_MS = 4000;
+/** It runs on between the two answers. */
+const COUNTDOWN = /for up to \d+ s more/g;
 const CHANCES = { exists: 0.5, keepsWatching: 0.25, hasKey: 0.7, returns: 0.4 };
 
 export class AbsentOperator {
@@ -89,7 +91,9 @@ export class AbsentOperator {
         difference = `cy was told to adopt: ${found.unfinished.join(' ')}`;
         continue;
       }
-      if (found.keys?.authorityKey !== adopted.keys?.authorityKey) await shareKey(returned, newcomer);
+      // During a replacement, the status does not show whether she has the former key.
+      if (found.keys?.authorityKey !== adopted.keys?.authorityKey || found.keys?.replacement === 'superseded')
+        await shareKey(returned, newcomer).catch(unlessKeyless);
       const [hers, his] = await Promise.all([answersOf(returned), answersOf(newcomer)]);
       this.#world.story.count('comparisons of two consoles');
       const name = Object.keys(hers).find((one) => hers[one] !== his[one]);
@@ -111,13 +115,18 @@ export class AbsentOperator {
   }
 }
 
+function unlessKeyless(error: unknown): void {
+  if (!(error instanceof ORPCError) || failureSchema.parse(error.data).kind !== 'noAuthorityKey') throw error;
+}
+
 /** The status, the plan and the refusals of some commands, with names in place of the console's own ids. */
 async function answersOf(operator: Operator): Promise<Record<string, string>> {
   const seat = await operator.look();
   const { found, hosts } = seat;
   const answers = found && { ...statusOf(found), ...(await operator.use(() => previewsOf(seat, found))) };
   const named = (_: string, value: unknown) => hosts.find(({ hostId }) => hostId === value)?.name ?? value;
-  return Object.fromEntries(Object.entries(answers ?? {}).map(([name, one]) => [name, JSON.stringify(one, named)]));
+  const shown = (answer: unknown) => JSON.stringify(answer ?? null, named).replaceAll(COUNTDOWN, 'for some time');
+  return Object.fromEntries(Object.entries(answers ?? {}).map(([name, one]) => [name, shown(one)]));
 }
 
 function statusOf({ health, nodes, quorum, backups, ...cluster }: ClusterView) {

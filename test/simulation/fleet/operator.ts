@@ -79,8 +79,13 @@ export class Operator {
     return this.#console?.isAlive ? this.#console.fleet : null;
   }
 
-  look(): Promise<Seat> {
-    return this.use(seatAt);
+  /** Asks again if another command has restarted the console meanwhile, to upgrade it. */
+  async look(): Promise<Seat> {
+    const release = this.#release;
+    return this.use(seatAt).catch((error: unknown) => {
+      if (error instanceof ConsoleKilled && this.#release !== release) return this.look();
+      throw error;
+    });
   }
 
   async give(order: Order, mishaps: Mishaps = {}): Promise<Result> {
