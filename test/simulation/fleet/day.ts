@@ -151,7 +151,9 @@ export class Day {
     const servedBefore = this.#checks.generationsServed;
     const wasHealthy =
       before === null || (differsBy({})(before, before) && before.health.level === 'ok' && !before.maintenance);
-    const isTimed = given.keepsWriting && isAlone && wasHealthy && (before?.quorum.voters ?? 0) >= 3;
+    // The last samples may be from before another console's destruction.
+    const hasQuorum = this.#world.generationsWithQuorum().size > 0;
+    const isTimed = given.keepsWriting && isAlone && wasHealthy && hasQuorum && (before?.quorum.voters ?? 0) >= 3;
     const give = () => operator.give(given, mishaps);
     let result = await (isTimed && !mishaps.beforeAnswer ? withShortGap(this.#world, give) : give());
     if (result.state === 'succeeded' && isAlone && given !== order.destroy && before && !(await operator.look()).found)
