@@ -56,6 +56,11 @@ export const activatedAlarm = {
   text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm clears it',
 } as const;
 
+const formerQuorumAlarm = {
+  kind: 'formerQuorum',
+  text: 'requests are refused because former members are back and may have newer writes; abandon the recovery to keep them',
+} as const;
+
 export interface ClientPortParts {
   readonly config: Pick<
     NodeConfig,
@@ -152,6 +157,8 @@ export class ClientPort implements NodePort {
     if (this.machine.admin.alarms.length === 0)
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
     else alarms.raise(activatedAlarm);
+    if (this.#parts.links.isOvertaken) alarms.raise(formerQuorumAlarm);
+    else alarms.clear({ kind: 'formerQuorum', text: 'former members no longer hold the recovery back' });
   }
 
   /** For one sample of the flight record. */

@@ -11,6 +11,7 @@ export class FormerQuorum {
   readonly #generation: Generation | undefined;
   /** The times are monotonic, and the keys are node ids. */
   readonly #heardAtMs = new Map<string, number>();
+  #isBack = false;
 
   constructor(generation: Generation | undefined) {
     this.#generation = generation;
@@ -21,10 +22,12 @@ export class FormerQuorum {
     if (parseGenerationId(clusterId).number + 1 === this.#generation?.number) this.#heardAtMs.set(nodeId, nowMs);
   }
 
+  /** Once a quorum was heard, any one of its nodes may have new writes. So this holds until all of them are silent. */
   isBack(nowMs: number): boolean {
     const quorum = this.#generation?.formerQuorum;
-    if (quorum === undefined || this.#heardAtMs.size < quorum) return false;
+    if (quorum === undefined || this.#heardAtMs.size === 0) return false;
     for (const [nodeId, atMs] of this.#heardAtMs) if (nowMs - atMs >= HEARD_FOR_MS) this.#heardAtMs.delete(nodeId);
-    return this.#heardAtMs.size >= quorum;
+    this.#isBack = this.#heardAtMs.size >= (this.#isBack ? 1 : quorum);
+    return this.#isBack;
   }
 }

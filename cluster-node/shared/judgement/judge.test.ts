@@ -110,6 +110,10 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     [{ ...full, ...under('activated') }],
     'bad Puts are refused: node-1 has an alarm that a client activated.',
   ],
+  recoveryHeldBack: [
+    [{ ...full, ...under('formerQuorum') }],
+    'bad Puts are refused: node-1 is waiting because former members are back.',
+  ],
   nodeDown: [['exited', 'exited', 'unreachable'], 'bad Writes have stopped: node-1 and node-2 are down.'],
   nodeFrozen: [third('frozen'), 'warn Fine, but node-3 is frozen.'],
   nodeStopped: [third('stopped'), 'warn Fine, but node-3 is stopped.'],

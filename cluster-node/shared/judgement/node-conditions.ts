@@ -67,6 +67,15 @@ export const nodeConditions = {
     diagnosis: ['alarmActivated', 'bad'],
     explains: ['putsRefused'],
   },
+  recoveryHeldBack: {
+    ...alarmed,
+    rule: underAlarm((kind) => kind === 'formerQuorum'),
+    formerly: 'alarmStopsPuts',
+    cause: 'alarmRaised',
+    says: ['is waiting because former members are back', 'was waiting because former members were back'],
+    diagnosis: ['alarm', 'bad'],
+    explains: ['putsRefused'],
+  },
   nodeDown: {
     ...down,
     advice: ({ nodes }) => `Start ${nodes}.`,

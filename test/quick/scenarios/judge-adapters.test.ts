@@ -122,6 +122,7 @@ const examples: Record<ConditionName, Example> = {
   alarmStopsVotes: under('logDiffers'),
   alarmStopsPuts: under('memoryShort'),
   alarmActivated: under('activated'),
+  recoveryHeldBack: under('formerQuorum'),
   nodeDown: { nodes: third({ sample: false, service: { state: 'failed', pid: null } }), gaps: { nodes: SILENT } },
   nodeFrozen: { nodes: third({ sample: false, answeredPid: 103 }), gaps: { nodes: SILENT } },
   nodeStopped: { nodes: third(stopped), gaps: { nodes: SILENT } },

@@ -17,6 +17,8 @@ export const stoppedByAlarm = {
   memoryShort: 'puts',
   /** A client has activated one of etcd's alarms. */
   activated: 'puts',
+  /** The majority that an unfinished recovery took for lost is back. */
+  formerQuorum: 'puts',
   logDamaged: null,
   logUnreadable: null,
   snapshotFailed: null,

@@ -1,4 +1,5 @@
 /** One run of a simulated node, from its start to its exit. */
+import { stops } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { VERSION } from '../../../../cluster-node/shared/basics/version.ts';
 import { dutiesIn } from '../../../../cluster-node/shared/contract/services/duties.ts';
@@ -151,7 +152,7 @@ export class NodeProcess implements Peer {
         probes: [],
         servedMsAgo: null,
         refusal: null,
-        refusesPuts: this.parts.memory.isShort,
+        refusesPuts: stops(alarms.list(), 'puts'),
         stalledMs: this.#stall.stalledMs,
       },
       leaderSite: placement.report(),

@@ -55,3 +55,7 @@ test.for([600_666, 600_687])('seed %i offers no abandonment once the new data ha
 test('a restore that is killed while it sends its audit entry counts as finished', options, async () => {
   expect(await seeds.run({ seed: 700_327, count: 1 })).toMatchObject([{ violation: null }]);
 });
+
+test('recovered nodes keep waiting when a second recovery stops one of the returned majority', options, async () => {
+  expect(await seeds.run({ seed: 1_000_303, count: 1 })).toMatchObject([{ violation: null }]);
+});
