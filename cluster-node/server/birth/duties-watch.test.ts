@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -20,4 +20,29 @@ test.each([
   await watch.loaded;
   expect(watch.revision).toBe(revision);
   await started;
+});
+
+test('the duties are never unknown while their first file arrives', async () => {
+  const path = join(temporaryDisk(), 'duties.json');
+  const watch = new DutiesWatch(path, pino({ enabled: false }));
+  await watch.look();
+  writeFileSync(path, dutiesText({ duties: { revision: 1 }, secrets: {} }));
+  const reading = watch.look();
+  expect([watch.areUnknown, watch.revision]).toEqual([false, 0]);
+  await reading;
+  expect([watch.areUnknown, watch.revision]).toEqual([false, 1]);
+});
+
+test.each([
+  ['damaged', (path: string) => writeFileSync(path, '{')],
+  ['unreadable', (path: string) => mkdirSync(path)],
+])('the duties are unknown before the first check, and while the file is %s', async (_, create) => {
+  const path = join(temporaryDisk(), 'duties.json');
+  const watch = new DutiesWatch(path, pino({ enabled: false }));
+  const check = () => watch.look().then(() => watch.areUnknown);
+  expect([watch.areUnknown, await check()]).toEqual([true, false]);
+  create(path);
+  expect([await check(), await check()]).toEqual([true, true]);
+  rmSync(path, { recursive: true });
+  expect(await check()).toBe(false);
 });

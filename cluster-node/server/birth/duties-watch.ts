@@ -16,6 +16,7 @@ export class DutiesWatch {
   #file: DutiesFile | null = null;
   /** Identifies the file that was last read. */
   #identity: string | null = null;
+  #isAbsent = false;
 
   constructor(path: string, logger: Pick<Logger, 'info' | 'warn'>) {
     this.#path = path;
@@ -25,6 +26,11 @@ export class DutiesWatch {
   /** 0: it has no duties. */
   get revision(): number {
     return this.#file?.duties.revision ?? 0;
+  }
+
+  /** There may be duties that this node has not read. A file that appeared since the last check does not count yet. */
+  get areUnknown(): boolean {
+    return this.#file === null && !this.#isAbsent;
   }
 
   /** Calls the listener now and after each change. null: there are no duties. */
@@ -43,9 +49,10 @@ export class DutiesWatch {
   async look(): Promise<void> {
     const found = await this.#readChanged().catch((error: NodeJS.ErrnoException) =>
       // Other errors, such as a lack of descriptors, may pass.
-      error.code === 'ENOENT' && this.#identity !== null ? { identity: null, file: null } : null,
+      error.code === 'ENOENT' ? { identity: null, file: null } : null,
     );
-    if (found === null) return;
+    this.#isAbsent = found?.identity === null;
+    if (found === null || found.identity === this.#identity) return;
     this.#identity = found.identity;
     if (found.identity !== null && found.file === null) {
       this.#logger.warn({ path: this.#path }, 'the duties file is damaged or from a later release, and is ignored');

@@ -1,9 +1,9 @@
 /** Connects the keeper, the shipper and the verifier to a running node: its disk, its state, the other members and its duties. */
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
+import type { DutiesWatch } from '../../server/birth/duties-watch.ts';
 import type { TlsTexts } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
 import { VERSION } from '../../shared/basics/version.ts';
@@ -60,7 +60,7 @@ export interface NodeBackupsParts {
     readonly peerTls: TlsTexts;
   };
   readonly everyMs: number;
-  readonly duties: { follow(listener: (file: DutiesFile | null) => void): void };
+  readonly duties: Pick<DutiesWatch, 'follow' | 'loaded' | 'areUnknown'>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly standing: KeeperPort['standing'];
   /** The other members that this node is connected to. */
@@ -221,6 +221,7 @@ export class NodeBackups {
   async #run(): Promise<void> {
     // The first look meets the same error, and reports it.
     await this.#keeper.open().catch(() => undefined);
+    await this.#parts.duties.loaded;
     const ticks = setInterval(() => this.#tick(), 1000).unref();
     if (this.#closed.signal.aborted) clearInterval(ticks);
     this.#closed.signal.addEventListener('abort', () => clearInterval(ticks));
@@ -250,7 +251,7 @@ export class NodeBackups {
       peers: () => peers().map(({ memberSlot }) => memberSlot),
       duties: () => {
         const { revision = 0, backups: { store } = {} } = this.#duties?.duties ?? {};
-        return this.#lacksDuties() ? null : { revision, location: store ? locationOf(store) : null };
+        return this.#parts.duties.areUnknown ? null : { revision, location: store ? locationOf(store) : null };
       },
       sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
       spareBytes: async () => (await this.#own.disk()).spareBytes - stateBytes(),
@@ -286,14 +287,10 @@ export class NodeBackups {
     });
   }
 
-  /** Without its duties, a node would leave backups in the clear, or delete some that are to be kept. */
-  #lacksDuties(): boolean {
-    return this.#duties === null && existsSync(this.#parts.loaded.dutiesPath);
-  }
-
   #policy(): Policy {
-    const { loaded, everyMs } = this.#parts;
-    if (this.#lacksDuties())
+    const { loaded, everyMs, duties } = this.#parts;
+    // Without its duties, a node would leave backups in the clear, or delete some that are to be kept.
+    if (duties.areUnknown)
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
     const { revision = 0, backups } = this.#duties?.duties ?? {};
     return {
