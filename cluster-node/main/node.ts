@@ -227,6 +227,7 @@ export class SynodNode {
       core: this.#loop.status(),
       ...this.#port.takeFigures(),
       dataBytes: parts.storage.dataBytes,
+      deletableBackupBytes: this.#backups?.deletableBytes ?? 0,
       inMaintenance: this.#turns.holder,
       isDiskFull: this.#logDisk.isFull,
       isMemoryShort: this.#memory.isShort,

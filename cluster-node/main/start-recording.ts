@@ -27,9 +27,9 @@ export function startRecording(parts: NodeParts, { boot, port }: Running, look: 
   growth
     .load(loaded.dataDir, performance.now())
     .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
-  const onSample: SamplerParts['onSample'] = ({ storeBytes, quotaBytes, diskUsedRatio, revision }, nowMs) => {
+  const onSample: SamplerParts['onSample'] = (measured, nowMs) => {
     const diskBytes = recorder.host.space?.totalBytes ?? null;
-    meters.growth = growth.take({ storeBytes, quotaBytes, diskUsedRatio, diskBytes, revision }, nowMs);
+    meters.growth = growth.take({ ...measured, diskBytes }, nowMs);
   };
   return new RecorderSampler({ ...parts, tally: meters.tally, look, events, onSample, self: loaded.self.memberSlot });
 }

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { pack, recordedSampleSchema } from '../../shared/contract/calls/recording.ts';
 import type { AutoCompaction } from '../../shared/contract/cluster/cluster-settings.ts';
 import { filePath, lineOf, recorderFolder } from '../recorder/format.ts';
-import { GrowthWatch } from './growth-watch.ts';
+import { type GrowthSample, GrowthWatch } from './growth-watch.ts';
 import { HOUR_MS } from './steady-growth.ts';
 
 const stampAt = (hour: number) => ({
@@ -13,7 +13,8 @@ const stampAt = (hour: number) => ({
   bootId: 'a',
   uptimeMs: hour * HOUR_MS,
 });
-const sampleAt = (hour: number) => ({
+const sampleAt = (hour: number): GrowthSample => ({
+  deletableBackupBytes: null,
   storeBytes: 10 * hour,
   quotaBytes: 2000,
   diskUsedRatio: 0.002 * hour + 0.5,
@@ -22,19 +23,19 @@ const sampleAt = (hour: number) => ({
 });
 
 /** A node that starts after it has recorded this many hours. */
-async function restartedAfter(hours: number, compaction?: AutoCompaction) {
+async function restartedAfter(hours: number, compaction?: AutoCompaction, recorded = sampleAt) {
   const dataDir = mkdtempSync(join(tmpdir(), 'growth-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const lines = Array.from({ length: hours }, (_, at) =>
     lineOf(
       stampAt(at + 1),
-      pack(recordedSampleSchema.parse({ ...sampleAt(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
+      pack(recordedSampleSchema.parse({ ...recorded(at + 1), atUnixMs: 0, spanMs: HOUR_MS, peers: [] })),
     ),
   );
   mkdirSync(recorderFolder(dataDir));
   writeFileSync(filePath(recorderFolder(dataDir), 'hours', 1), lines.join(''));
   const watch = new GrowthWatch(compaction);
-  expect(watch.take(sampleAt(hours), 0)).toBeUndefined();
+  expect(watch.take(recorded(hours), 0)).toBeUndefined();
   await watch.load(dataDir, 0, stampAt(hours));
   return watch;
 }
@@ -60,4 +61,30 @@ test.for<[AutoCompaction, boolean]>([
   [{ mode: 'revision', revisions: 72_000 }, true],
 ])('two days of growth under %j: warning %s', async ([compaction, warns]) => {
   expect((await restartedAfter(48, compaction)).take(sampleAt(48), 1000)?.quota !== undefined).toBe(warns);
+});
+
+test.each([
+  [0, undefined],
+  [30, 720],
+])('beside accumulating backups, %i other bytes an hour give a daily growth of %s', async (otherBytes, bytesPerDay) => {
+  const withBackups = (hour: number) => {
+    const deletableBackupBytes = 250 * Math.floor(hour / 6);
+    const diskUsedRatio = (3000 + deletableBackupBytes + otherBytes * hour) / 10_000;
+    return { ...sampleAt(0), deletableBackupBytes, diskUsedRatio };
+  };
+  for (const recordedHours of [1, 24, 48]) {
+    const watch = await restartedAfter(recordedHours, undefined, withBackups);
+    const found = Array.from({ length: 49 - recordedHours }, (_, hour) =>
+      watch.take(withBackups(recordedHours + 1 + hour), hour * HOUR_MS),
+    );
+    expect(found.at(-1)?.disk?.bytesPerDay).toBe(bytesPerDay);
+  }
+});
+
+test('keeps warning after an upgrade from a release that did not record its backups', async () => {
+  const watch = await restartedAfter(48);
+  const found = Array.from({ length: 12 }, (_, hour) =>
+    watch.take({ ...sampleAt(49 + hour), deletableBackupBytes: 1000 }, hour * HOUR_MS),
+  );
+  expect(new Set(found.map((growth) => growth?.disk?.bytesPerDay))).toEqual(new Set([480]));
 });

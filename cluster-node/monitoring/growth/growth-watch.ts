@@ -9,7 +9,7 @@ import { HOUR_MS, NEEDED_HOURS, steadyGrowth } from './steady-growth.ts';
 
 /** Automatic compaction works in steps, so it keeps up to this many times what it is asked to. */
 const RETAINED_RATIO = 1.1;
-const FIGURES = ['storeBytes', 'diskUsedRatio', 'revision'] as const;
+const FIGURES = ['storeBytes', 'diskUsedRatio', 'deletableBackupBytes', 'revision'] as const;
 type Figure = (typeof FIGURES)[number];
 
 export interface GrowthSample extends Pick<Measurement, Figure | 'quotaBytes'> {
@@ -22,6 +22,7 @@ export class GrowthWatch {
   readonly #peaks: Record<Figure, Map<number, number>> = {
     storeBytes: new Map(),
     diskUsedRatio: new Map(),
+    deletableBackupBytes: new Map(),
     revision: new Map(),
   };
   #judged: { readonly hour: number; readonly knowsDisk: boolean; readonly growth: Growth } | null = null;
@@ -76,9 +77,10 @@ export class GrowthWatch {
     const { quota, disk } = this.#judged?.growth ?? {};
     const ofQuota = { limitBytes: quotaBytes ?? Infinity, isWarned: quota !== undefined, retentionMs };
     const ofDisk = { limitBytes: diskBytes ?? Infinity, isWarned: disk !== undefined };
+    const diskHours = withoutBackups(hoursOf('diskUsedRatio', diskBytes ?? 0), hoursOf('deletableBackupBytes', 1));
     return {
       quota: steadyGrowth(hoursOf('storeBytes', 1), ofQuota),
-      disk: steadyGrowth(hoursOf('diskUsedRatio', diskBytes ?? 0), ofDisk),
+      disk: steadyGrowth(diskHours, ofDisk),
     };
   }
 
@@ -90,6 +92,13 @@ export class GrowthWatch {
     const [[firstHour, first] = [0, 0], [lastHour, last] = [0, 0]] = [day[0], day.at(-1)];
     return last > first ? (rule.revisions * (lastHour - firstHour) * HOUR_MS) / (last - first) : 0;
   }
+}
+
+/** Backups that the node deletes to make room cannot fill its disk. Both lists have one value per hour, newest first. */
+function withoutBackups(usedBytes: readonly (number | null)[], backupBytes: readonly (number | null)[]) {
+  // Earlier releases do not record the backups. With 0 for them, an upgrade would pass for a cleanup, which delays warnings.
+  const oldestKnown = backupBytes.findLast((bytes) => bytes !== null) ?? 0;
+  return usedBytes.map((bytes, ago) => (bytes === null ? null : bytes - (backupBytes[ago] ?? oldestKnown)));
 }
 
 /** Counts whole hours of the wall clock, to which the record's samples are aligned. */

@@ -41,6 +41,7 @@ export interface SamplerParts {
     readonly pendingRequests: number;
     readonly watchers: number;
     readonly dataBytes: number;
+    readonly deletableBackupBytes: number;
     readonly storeBytes: number;
     readonly quotaBytes: number | null;
     readonly keys: number;

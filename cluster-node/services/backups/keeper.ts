@@ -150,6 +150,11 @@ export class BackupKeeper {
     };
   }
 
+  /** Size of the backups that this node deletes when its disk is short of space. */
+  get deletableBytes(): number {
+    return this.#older().reduce((sum, { fileBytes }) => sum + fileBytes, 0);
+  }
+
   /** Takes a backup now, due or not, and sends it to the store. Rejects with the reason. */
   async takeNow(): Promise<BackupNote> {
     while (this.#work !== null) await this.#work.catch(() => undefined);
@@ -293,7 +298,7 @@ export class BackupKeeper {
   /** Deletes nothing unless that gives enough room. */
   async #needRoom(bytes: number, { mayDelete }: { mayDelete: boolean }): Promise<void> {
     const { spareBytes } = await this.#port.room();
-    const deletable = mayDelete ? this.#older().reduce((sum, { fileBytes }) => sum + fileBytes, 0) : 0;
+    const deletable = mayDelete ? this.deletableBytes : 0;
     const missing = bytes - spareBytes - deletable;
     if (missing > 0)
       throw new Error(

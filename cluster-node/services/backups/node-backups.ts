@@ -165,6 +165,10 @@ export class NodeBackups {
     };
   }
 
+  get deletableBytes(): number {
+    return this.#keeper.deletableBytes;
+  }
+
   hear(from: number, call: { shipping: ShipperState } | { verification: VerifierState }): void {
     if ('shipping' in call) this.#shipper?.hear(from, call.shipping);
     else this.#verification.verifier?.hear(from, call.verification);

@@ -137,6 +137,8 @@ export const nodeFigures = {
   deletedKeys: 'sum',
   openedConnections: 'sum',
   brokenConnections: 'sum',
+  /** Size of the node's own backups that it would delete to make room. */
+  deletableBackupBytes: 'max',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */
