@@ -121,7 +121,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
     onFailure: (call, error) => logger.error({ call, err: error }, 'an admin call failed'),
   });
   const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger, recorder };
-  const crashes = new CrashHistory(dataDir);
+  const crashes = new CrashHistory(loaded);
   let node: SynodNode;
   try {
     await admin.listen();

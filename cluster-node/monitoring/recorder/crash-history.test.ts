@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CrashHistory } from './crash-history.ts';
+import { logExit } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 
 test.each([
@@ -20,7 +21,7 @@ test.each([
   let history: CrashHistory | undefined;
   for (const text of exits.split(' ')) {
     now += seconds * 1000;
-    history = new CrashHistory(dataDir, clock);
+    history = new CrashHistory({ dataDir, birthPath: join(dataDir, 'born.json') }, clock);
     await history.noteStart(
       { way: text === 'stopped' ? text : 'killed', text, agoMs: 200 },
       { wasInjected: text === 'injected' },
@@ -30,4 +31,26 @@ test.each([
   expect(history?.repeated()?.count).toBe(count);
   now += 1;
   expect(history?.repeated()).toBeUndefined();
+});
+
+test.each([
+  ['KILL KILL KILL', { count: 3, withinMs: 20_000, last: 'was killed by SIGKILL while it was starting' }],
+  ['KILL KILL', undefined],
+  ['0 KILL KILL', undefined],
+  ['requested ABRT 1 KILL', { count: 3, withinMs: 20_000, last: 'was killed by SIGKILL while it was starting' }],
+  ['0 TERM 0 0 requested', { count: 3, withinMs: 20_000, last: 'was stopped while it was starting' }],
+  ['KILL 3 3 3 3', undefined],
+  ['requested requested requested requested', undefined],
+])('a run and the following starts end with "%s"', async (statuses, loop) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
+  mkdirSync(recorderFolder(dataDir));
+  for (const [at, status] of statuses.split(' ').entries())
+    logExit(join(dataDir, 'exits'), { atUnixMs: at * 10_000, status });
+  const afterStart = async (way: 'killed' | 'stopped') => {
+    const history = new CrashHistory({ dataDir, birthPath: join(dataDir, 'born.json') }, () => 60_000);
+    await history.noteStart({ way, text: way, agoMs: 200 }, { wasInjected: false });
+    return history.repeated();
+  };
+  expect(await afterStart('killed')).toEqual(loop);
+  expect(await afterStart('stopped')).toBeUndefined();
 });

@@ -1,11 +1,15 @@
 /** Counts a node's recent crashes across its runs, so that it can report a crash loop without a console. */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { isCrash, type RunEnd } from '../../shared/contract/calls/recording.ts';
 import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
+import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { writeFileDurably } from '../../storage/files.ts';
+import { type LoggedExit, readExits } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
+import { exitInWords } from './last-run.ts';
 
 /** This many crashes within the window are a crash loop. */
 const REPEATED_CRASHES = 3;
@@ -14,32 +18,36 @@ const WINDOW_MS = 3_600_000;
 const MIN_QUIET_MS = 300_000;
 
 const crashesSchema = z.array(z.object({ atUnixMs: z.number(), text: z.string() }));
+type Crashes = z.infer<typeof crashesSchema>;
 
 export class CrashHistory {
   readonly #path: string;
+  readonly #exitsPath: string;
   readonly #clock: () => number;
-  #crashes: z.infer<typeof crashesSchema> = [];
+  #crashes: Crashes = [];
 
-  constructor(dataDir: string, clock = Date.now) {
+  constructor({ dataDir, birthPath }: { readonly dataDir: string; readonly birthPath: string }, clock = Date.now) {
     this.#path = join(recorderFolder(dataDir), 'crashes.json');
+    this.#exitsPath = join(dirname(birthPath), nodeLayout.exits);
     this.#clock = clock;
   }
 
   /**
-   * Call this once the node serves, so that a series of failed starts counts once. An orderly stop resets the count,
-   * and an injected fault leaves it as it is. Never rejects.
+   * Call this once the node serves. It counts the end of the last run that served, and the starts that crashed since.
+   * An orderly stop resets the count, and an injected fault leaves it as it is. Never rejects.
    */
   async noteStart(lastRun: RunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
-    const now = this.#clock();
+    const exits = await readExits(this.#exitsPath);
     const stored = await readFile(this.#path, 'utf8')
       .then((text) => crashesSchema.parse(JSON.parse(text)))
       .catch(() => []);
-    this.#crashes = stored.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
-    if (lastRun === undefined || wasInjected) return;
-    this.#crashes = isCrash(lastRun) ? [...this.#crashes, { atUnixMs: now, text: lastRun.text }] : [];
-    if (stored.length + this.#crashes.length === 0) return;
+    const now = this.#clock();
+    const all = wasInjected ? stored : withNewCrashes(stored, { lastRun, exits, now });
+    this.#crashes = all.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
     // A disk that takes no writes has an alarm of its own.
-    await writeFileDurably(this.#path, Buffer.from(JSON.stringify(this.#crashes))).catch(() => undefined);
+    if (all !== stored && stored.length + this.#crashes.length > 0)
+      await writeFileDurably(this.#path, Buffer.from(JSON.stringify(this.#crashes))).catch(() => undefined);
+    await unlink(this.#exitsPath).catch(() => undefined);
   }
 
   /** undefined: the node is not in a crash loop. */
@@ -52,4 +60,33 @@ export class CrashHistory {
     const isOver = Math.abs(this.#clock() - last.atUnixMs) > Math.max(MIN_QUIET_MS, 2 * Math.max(...intervals));
     return isOver ? undefined : { count, withinMs: last.atUnixMs - first.atUnixMs, last: last.text };
   }
+}
+
+function withNewCrashes(
+  stored: Crashes,
+  { lastRun, exits, now }: { lastRun: RunEnd | undefined; exits: readonly LoggedExit[]; now: number },
+): Crashes {
+  const [ofServing, ...ofStarts] = exits;
+  const whileStarting = ofStarts.flatMap(({ atUnixMs, status }) => {
+    const text = startCrashInWords(status);
+    return text === null ? [] : { atUnixMs, text: `${text} while it was starting` };
+  });
+  if (ofServing !== undefined && whileStarting.length > 0) {
+    // The flight record's last run may be one of those starts.
+    const wasStopped = ofServing.status === 'requested' || ofServing.status === String(nodeExitCodes.stopped);
+    return [...(wasStopped ? [] : [...stored, { atUnixMs: ofServing.atUnixMs, text: 'crashed' }]), ...whileStarting];
+  }
+  if (lastRun === undefined) return stored;
+  return isCrash(lastRun) ? [...stored, { atUnixMs: now, text: lastRun.text }] : [];
+}
+
+/**
+ * Follows the node's name. null: it was no crash. A node that refuses to start, for example because its port is in use,
+ * names the obstacle in its exit code, and is healthy as soon as the obstacle is gone.
+ */
+function startCrashInWords(status: string): string | null {
+  if (/^[A-Z]/.test(status)) return `was killed by SIG${status}`;
+  // A watchdog may send SIGTERM, after which the node exits with 0.
+  const code = [nodeExitCodes.stopped, nodeExitCodes.crashed].find((one) => String(one) === status);
+  return code === undefined ? null : exitInWords(code);
 }

@@ -64,6 +64,8 @@ function stateOf(of: Shown): UnitStatus['state'] {
   const sub = of('SubState');
   // Since systemd 254 also "auto-restart-queued", and "failed-before-auto-restart" for a moment.
   if (sub.includes('auto-restart')) return 'restarting';
+  // The node has crashed, and the unit is logging its exit.
+  if (sub === 'stop-post' && of('Result') !== 'success') return 'restarting';
   switch (of('ActiveState')) {
     case 'active':
     case 'reloading':

@@ -8,6 +8,7 @@ import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { logExit } from '../../monitoring/recorder/exit-log.ts';
 import { oomKillsNow } from '../../monitoring/recorder/host-figures.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeSync } from './downtime-note.ts';
@@ -200,6 +201,8 @@ export class NodeKeeper {
   #end(life: Life, exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): void {
     this.#life = null;
     removeRecord(this.#options.nodeDir, 'node');
+    const status = life.endRequested ? 'requested' : String(exit.signal?.slice('SIG'.length) ?? exit.code ?? '');
+    logExit(join(this.#options.nodeDir, nodeLayout.exits), { atUnixMs: Date.now(), status });
     if (this.#state === 'stopping') {
       this.#say('info', `stopped: ${describeExit(exit)}`);
       return;

@@ -275,7 +275,7 @@ describe('0.5.0', () => {
       'recorder/crashes.json',
       '[{"atUnixMs":1798442228377,"text":"It was killed."},{"atUnixMs":1798442238377,"text":"It was killed."},{"atUnixMs":1798442248377,"text":"It was killed."}]',
     );
-    const crashes = new CrashHistory(folder, () => AT);
+    const crashes = new CrashHistory({ dataDir: folder, birthPath: join(folder, 'born.json') }, () => AT);
     await crashes.noteStart(undefined, { wasInjected: false });
     expect(crashes.repeated()).toEqual({ count: 3, withinMs: 20_000, last: 'It was killed.' });
   });

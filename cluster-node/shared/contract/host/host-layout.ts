@@ -51,6 +51,8 @@ export const nodeLayout = {
   downtime: 'downtime.json',
   /** The last runs that a failing disk ended. It is next to `birth` in both places. */
   diskExits: 'disk-exits.json',
+  /** The node's exits since it last served. It is next to `birth` in both places. */
+  exits: 'exits',
   /** The alerts that the node knows, and what receivers were told. It is next to `birth` in both places. */
   alerts: 'alerts.json',
   /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
@@ -78,6 +80,9 @@ export const nodeLayout = {
   /** The process that holds the node paused, and its deadline. */
   pause: 'run/pause.json',
 } as const;
+
+/** Lines in `nodeLayout.exits`. */
+export const MAX_LOGGED_EXITS = 1000;
 
 export type PlaceName = 'home' | 'system';
 

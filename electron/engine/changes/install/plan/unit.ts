@@ -8,8 +8,10 @@ import {
   backupSenderOf,
   drivesTimerOf,
   hostPlace,
+  MAX_LOGGED_EXITS,
   type NodePlace,
   type NodeUnit,
+  nodeLayout,
   SYSTEM_USER,
   storageReaderOf,
   WATCHDOG_SECONDS,
@@ -42,6 +44,9 @@ export const HIDDEN_FOLDERS = ['/home', '/root', '/run/user', '/tmp', '/var/tmp'
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
+/** Adds a line to the file `$0`, as the supervisor does (cluster-node/monitoring/recorder/exit-log.ts). */
+const LOG_EXIT = `exec 2>/dev/null; { tail -n ${MAX_LOGGED_EXITS - 1} $0; echo "$(date +%s) $EXIT_STATUS"; } >$0.tmp && mv $0.tmp $0`;
+
 /** The unit for a node that the host's systemd runs directly. */
 function systemUnit(node: UnitInput): string {
   const { place, dataDir } = node;
@@ -65,6 +70,7 @@ function systemUnit(node: UnitInput): string {
       // The node notifies systemd through a child process.
       ['NotifyAccess', 'all'],
       ['ExecStart', `${programOf(place)} run --config ${inCommand(place.config)}`],
+      ['ExecStopPost', `-/bin/sh -c ${inCommand(LOG_EXIT)} ${inCommand(`${place.stateDir}/${nodeLayout.exits}`)}`],
       // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],

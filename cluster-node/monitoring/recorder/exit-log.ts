@@ -1,0 +1,34 @@
+/**
+ * The exits of a node since it last served, in a file beside its `born.json`. A process can be killed before it runs
+ * any code, so its supervisor or its systemd unit writes this file. Each line has the Unix time in seconds and a status.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { MAX_LOGGED_EXITS } from '../../shared/contract/host/host-layout.ts';
+import { replaceFileSync } from '../../storage/files.ts';
+
+export interface LoggedExit {
+  readonly atUnixMs: number;
+  /** An exit code, a signal such as `KILL` (as in systemd's `$EXIT_STATUS`), or `requested`. Empty: unknown. */
+  readonly status: string;
+}
+
+/** Never throws. */
+export function logExit(path: string, { atUnixMs, status }: LoggedExit): void {
+  try {
+    const earlier = existsSync(path) ? (readFileSync(path, 'utf8').match(/.*\n/g) ?? []) : [];
+    const lines = [...earlier, `${Math.floor(atUnixMs / 1000)} ${status}\n`];
+    replaceFileSync(path, lines.slice(-MAX_LOGGED_EXITS).join(''));
+  } catch {
+    // The node must be restarted on a full disk too.
+  }
+}
+
+/** Oldest first, without damaged lines. Empty if the file cannot be read. */
+export async function readExits(path: string): Promise<LoggedExit[]> {
+  const text = await readFile(path, 'utf8').catch(() => '');
+  return [...text.matchAll(/^(\d+) (\w*)$/gm)].map(([, seconds, status = '']) => ({
+    atUnixMs: Number(seconds) * 1000,
+    status,
+  }));
+}
