@@ -51,6 +51,7 @@ const look = () => ({
   revision: 12_345_678,
   isMemoryShort: false,
   cgroupMemoryRatio: 0,
+  deletableBackupBytes: 0,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },
 });
 const health = { syncMs: 1, loopLagMs: 0, isDiskFull: false };
