@@ -1,5 +1,5 @@
 import { type Logger, pino } from 'pino';
-import { printableJson } from './lines.ts';
+import { printableJson } from '../../cluster-node/shared/basics/printable.ts';
 import { isTerminal, print } from './output.ts';
 
 /**

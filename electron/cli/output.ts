@@ -4,7 +4,8 @@
  */
 import { once } from 'node:events';
 import { Socket } from 'node:net';
-import { type Lines, linesOf, printableJson, rendered } from './lines.ts';
+import { printableJson } from '../../cluster-node/shared/basics/printable.ts';
+import { type Lines, linesOf, rendered } from './lines.ts';
 
 const HOME = '\x1b[H';
 const CLEAR_LINE = '\x1b[K';

@@ -1,5 +1,6 @@
 import type { Cell, Columns } from '../contract/tables.ts';
-import { type Colour, type Lines, printable } from './lines.ts';
+import { printable } from '../../cluster-node/shared/basics/printable.ts';
+import { type Colour, type Lines } from './lines.ts';
 import { stdoutColumns } from './output.ts';
 
 const GAP = '  ';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { examples } from './grammar/overview.ts';
 import { pathOf } from './grammar/spellings.ts';
-import { printable } from './lines.ts';
+import { printable } from '../../cluster-node/shared/basics/printable.ts';
 
 const MOST_OPTIONS_LISTED = 18;
 
