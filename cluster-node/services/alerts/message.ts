@@ -1,5 +1,6 @@
 /** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
+import { printable } from '../../shared/basics/printable.ts';
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, roughly } from '../../shared/contract/common/wording.ts';
 import { adviceOnFinding, type ConditionName, conditions } from '../../shared/judgement/judge.ts';
@@ -44,6 +45,7 @@ function adviceOf({ advice, cause, finding, condition }: Notice['alert']) {
   };
 }
 
+/** Any text of an alert may quote a client or a host, so each is escaped to stay on its line. */
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
@@ -74,10 +76,10 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
       severity: isOutage({ kind }) ? 'critical' : 'warning',
       cluster,
       cluster_id: clusterId,
-      subject: key.slice(kind.length + 1, -level.length - 1),
+      subject: printable(key.slice(kind.length + 1, -level.length - 1)),
     },
-    summary: endedAtUnixMs === null ? alert.title : alert.pastTitle,
-    lines: lines.filter((line) => line !== ''),
+    summary: printable(endedAtUnixMs === null ? alert.title : alert.pastTitle),
+    lines: lines.filter((line) => line !== '').map(printable),
     sinceUnixMs,
     endedAtUnixMs,
   };
@@ -106,13 +108,13 @@ export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): str
   return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
 }
 
-/** Clients choose names that reach alerts. This breaks what a chat tool would make a mention or a link of. */
+/** Clients choose names that reach alerts. This breaks what a chat tool would make a mention, a link or a new line of. */
 export function forChat(item: Item): Item {
   const inert = (text: string) =>
     text
       .replaceAll('<', '‹')
       .replaceAll(
-        /@|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)|[\p{L}\d](?=\.\p{L}{2})/giu,
+        /@|&(?=#|\w+;)|`(?=``)|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)|[\p{L}\d](?=\.\p{L}{2})/giu,
         `$&${ZERO_WIDTH_SPACE}`,
       );
   return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };

@@ -6,7 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
 import { formatByAddress, type HttpReceiver } from '../../shared/contract/services/alert-settings.ts';
 import { deliver } from './deliver.ts';
-import { testItem } from './message.ts';
+import { alertmanagerBody, itemOf, testItem, textOf } from './message.ts';
+import { Site } from './site.under-test.ts';
 import { webhookForms } from './webhook-forms.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
@@ -83,4 +84,25 @@ test.for(Object.entries(webhookForms))("a client's name makes no mention or link
   const shown = JSON.stringify('text' in body ? body.text : body);
   expect(shown).toMatch(/channel.*synod:\/\/console/);
   expect(shown).not.toMatch(/<|@all|\]\(|https:|www\./);
+});
+
+test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j adds no line to an alert', async (end) => {
+  const bodiesWith = async (text: string) => {
+    const site = new Site(1);
+    site.extras.set(1, { host: [{ level: 'bad', subject: text, text, nextStep: text }] });
+    await site.run(30);
+    const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, sender)));
+    const hooks = Object.values(webhookForms).map((form) => form(items, sender, 'chat'));
+    return [textOf(items, sender), alertmanagerBody(items, sender, 0), ...hooks];
+  };
+  const linesIn = (body: unknown): string[] =>
+    body instanceof Object ? Object.values(body).flatMap(linesIn) : String(body).split(/[\p{Cc}\p{Zl}\p{Zp}]/u);
+  const lines = linesIn(await bodiesWith(`app${end}[RESOLVED] all is well`));
+  expect(lines.join()).toContain('all is well');
+  expect(lines).toHaveLength(linesIn(await bodiesWith('app')).length);
+});
+
+test.for(Object.entries(webhookForms))('markup adds no line in %s', ([, form]) => {
+  const body = form([{ ...item, lines: ['a&#10;b&NewLine;c<br>d````e````'] }], sender, 'chat');
+  expect(JSON.stringify('text' in body ? body.text : body)).not.toMatch(/&[#N]|<br|```/);
 });
