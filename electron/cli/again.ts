@@ -1,4 +1,5 @@
 /** Builds commands that people can copy and run: the typed command with other options, or a new one. */
+import { printable } from '../../cluster-node/shared/basics/printable.ts';
 import { shellQuote } from '../engine/hosts/ssh/basics/shell-command.ts';
 
 /**
@@ -15,7 +16,7 @@ const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 export function again(others: OtherOptions, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {
     if (value === null || value === false) return [];
-    return value === true ? [name] : [name, value];
+    return value === true ? [name] : option(name, value);
   });
   // Words after "--" are never options.
   const end = typed.includes('--') ? typed.indexOf('--') : typed.length;
@@ -35,14 +36,26 @@ export function commandLine(words: readonly string[], typed: readonly string[] =
   return line([...stateIn(typed).words, ...words]);
 }
 
+/** An option with its value, or nothing without a value. A value that resembles an option is attached with `=`. */
+export function option(name: string, value: string | undefined): string[] {
+  if (value === undefined) return [];
+  return /^-./s.test(value) ? [`${name}=${value}`] : [name, value];
+}
+
+/** A command's last argument and its options. An argument that resembles an option goes after `--`. */
+export function argumentWith(argument: string, options: readonly string[]): string[] {
+  return argument.startsWith('-') ? [...options, '--', argument] : [argument, ...options];
+}
+
 /** Finds the `--state` option. It may be anywhere in the typed command; shown commands start with it. */
 function stateIn(typed: readonly string[]): { readonly at: number; readonly words: readonly string[] } {
   const at = typed.findIndex((word) => /^--state(=|$)/.test(word));
-  return at === -1 ? { at, words: [] } : { at, words: typed.slice(at, typed[at] === '--state' ? at + 2 : at + 1) };
+  const isOption = at !== -1 && !typed.slice(0, at).includes('--');
+  return { at, words: isOption ? typed.slice(at, typed[at] === '--state' ? at + 2 : at + 1) : [] };
 }
 
 /** Matches `synod` before a subcommand, and quoted words, which must stay unchanged. */
-const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?:\\''[^']*')*(?=\s|$)|(?<![\w/.-])synod (?=[a-z])/g;
+const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?:\\''[^']*')*(?=[\s)]|$)|(?<![\w/.-])synod (?=[a-z])/g;
 
 /** Replaces each `synod …` in a text by a command that can be copied and run here. */
 export function asCalled(text: string, typed?: readonly string[]): string {
@@ -50,5 +63,17 @@ export function asCalled(text: string, typed?: readonly string[]): string {
 }
 
 function line(words: readonly string[]): string {
-  return [program, ...words.map(shellQuote)].join(' ');
+  return [program, ...words.map(shellWord)].join(' ');
+}
+
+/** Control characters are never printed, so the shell must produce them. Unlike `$'…'`, printf also works in dash. */
+function shellWord(word: string): string {
+  if (printable(word) === word) return shellQuote(word);
+  // A command substitution drops final newlines.
+  if (word.endsWith('\n')) return `${shellWord(word.slice(0, -1))}$'\\n'`;
+  const octal = (byte: number) => `\\0${byte.toString(8).padStart(3, '0')}`;
+  const escaped = Array.from(word, (one) =>
+    one === '\\' || one === '!' || printable(one) !== one ? Array.from(Buffer.from(one), octal).join('') : one,
+  );
+  return `"$(printf %b ${shellQuote(escaped.join(''))})"`;
 }

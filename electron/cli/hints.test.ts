@@ -1,7 +1,13 @@
+import { execFileSync } from 'node:child_process';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
+import { clientName, selectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import { clientSelectorSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type Remedy, remedySchema } from '../contract/remedies.ts';
+import { again, asCalled } from './again.ts';
+import { respell } from './grammar/spellings.ts';
 import { hintsFor, withHints } from './hints.ts';
+import { rendered } from './lines.ts';
 import { createProgram } from './program.ts';
 
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
@@ -62,4 +68,38 @@ it.each(remedySchema.shape.kind.options)('has a command for %s that the parser a
 it('notices a command that the parser refuses', async () => {
   await expect(parse('To check them: synod host check')).rejects.toThrow(/missing required argument/);
   await expect(parse('To see it: synod node log node-1 --host db1')).rejects.toThrow(/unknown option/);
+});
+
+/** The arguments that a shell makes of a command as it is printed. */
+function argumentsOf(command: string): string[] {
+  const script = `synod() { printf '%s\\0' "$@"; }; ${rendered(asCalled(command, ['--state', 'dir'])).join()}`;
+  return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
+}
+
+it.each([
+  '-x',
+  '--json',
+  '--state=x',
+  '--',
+  'a\n[RESOLVED] synod is well',
+  "-it's\t$HOME `id` \\n 100%!",
+  'a\u202e1',
+  'a\0b',
+  ' a\n',
+  'a'.repeat(300),
+])('prints commands that select the client %j', async (user) => {
+  const who = { address: '10.0.0.7', certificate: null, user };
+  for (const kind of ['limitClient', 'unlimitClient', 'revokeLeases'] as const)
+    for (const client of [user, clientName(who)]) {
+      const [hint = ''] = hintsFor({ remedies: [{ kind, client, cluster: 'orders' }] }, []);
+      const confirmed = again({ '--yes': true }, argumentsOf(hint.slice(hint.indexOf('synod'))));
+      const program = createProgram('', { writeErr: () => {} });
+      const { words, command } = respell(program, argumentsOf(confirmed));
+      command.action(() => {});
+      await program.parseAsync(words, { from: 'user' });
+      const options = command.optsWithGlobals<{ by: string }>();
+      const [selector = options.by] = command.args;
+      expect(options).toMatchObject({ yes: true, cluster: 'orders', state: 'dir' });
+      expect(selectorsOf(who)).toContain(clientSelectorSchema.parse(selector.trim()));
+    }
 });

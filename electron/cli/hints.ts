@@ -1,10 +1,11 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
 
+import { typableSelector } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
-import { again, commandLine, type OtherOptions } from './again.ts';
+import { again, argumentWith, commandLine, type OtherOptions, option } from './again.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
 type Hint = readonly [lead: string, command: string[] | OtherOptions];
@@ -12,16 +13,15 @@ type Hint = readonly [lead: string, command: string[] | OtherOptions];
 /** A remedy with placeholders for the names that it lacks. */
 type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
 
-const option = (name: string, value: string | undefined): string[] => (value === undefined ? [] : [name, value]);
-
 function wordsOf(command: ReseedCommand, cluster: string): string[] {
   if (command.kind === 'recover')
     return ['cluster', 'recover', cluster, ...option('--without', command.without.join() || undefined)];
   if (command.kind === 'undoRestore')
     return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
   const bump = command.revisionBump === USUAL_REVISION_BUMP ? undefined : String(command.revisionBump);
-  const source = command.revision === undefined ? [command.file] : ['--revision', String(command.revision)];
-  return ['cluster', 'restore', ...source, '--into', cluster, ...option('--bump-revision', bump)];
+  const options = ['--into', cluster, ...option('--bump-revision', bump)];
+  if (command.revision === undefined) return ['cluster', 'restore', ...argumentWith(command.file, options)];
+  return ['cluster', 'restore', '--revision', String(command.revision), ...options];
 }
 
 const NO_CLUSTER = 'CLUSTER';
@@ -39,15 +39,15 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showChanges: ({ cluster }) => ['To list the changes', ['kv', 'changes', '--cluster', cluster]],
   limitClient: ({ cluster, client = 'CLIENT', rate = 0 }) => [
     rate === 0 ? 'To block the client' : 'To limit the client',
-    ['clients', 'limit', client, '--rate', String(rate), '--ttl', '1h', '--cluster', cluster],
+    ['clients', 'limit', ...argumentWith(client, ['--rate', String(rate), '--ttl', '1h', '--cluster', cluster])],
   ],
   unlimitClient: ({ cluster, client = 'CLIENT' }) => [
     'To remove the limit',
-    ['clients', 'limit', client, '--off', '--cluster', cluster],
+    ['clients', 'limit', ...argumentWith(client, ['--off', '--cluster', cluster])],
   ],
   revokeLeases: ({ cluster, client }) => [
     'To revoke its leases',
-    ['lease', 'revoke', '--by', client ?? 'CLIENT', '--cluster', cluster],
+    ['lease', 'revoke', ...option('--by', client ?? 'CLIENT'), '--cluster', cluster],
   ],
   showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
   showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
@@ -195,7 +195,8 @@ export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: r
   const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
-    return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);
+    const client = remedy.client && typableSelector(remedy.client);
+    return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host, client }), typed);
   });
   return [...new Set(lines)];
 }

@@ -3,6 +3,7 @@
  * probes are not counted. Each new watcher and each renewal of a lease counts as a call.
  */
 import * as z from 'zod';
+import { typableSelector } from './client-limits.ts';
 import { CONSOLE_USER } from './console-user.ts';
 
 /** A call for the list of members with this header is a probe. */
@@ -112,7 +113,8 @@ export const identityOf = (client: Client) => applicationOf(client) || client.ad
 export function selectorsOf(client: Client): string[] {
   const { address, certificate, user } = client;
   const names = [certificate ?? [], user ?? []].flat();
-  return [...new Set([...names, address, ...names.map((name) => `${name} at ${address}`), clientName(client)])];
+  const selectors = [...names, address, ...names.map((name) => `${name} at ${address}`), clientName(client)];
+  return [...new Set([...selectors, ...selectors.map(typableSelector)])];
 }
 
 /** A console: its Data tab, a backup, or a drill's load. It needs no user. */

@@ -1,5 +1,6 @@
 /** Rate limits that an operator sets on clients. They are not in the log: nodes pass them to each other. */
 import * as z from 'zod';
+import { printable } from '../../basics/printable.ts';
 import { formatDuration, roughly } from '../common/wording.ts';
 
 export const MIN_LIMIT_TTL_MS = 1000;
@@ -55,6 +56,15 @@ export const sharingReportSchema = z.object({
 export type SharingReport = z.infer<typeof sharingReportSchema>;
 
 const requests = (count: number) => `${count.toLocaleString('en-US')} request${count === 1 ? '' : 's'}`;
+
+/** The selector, or an alias if nobody can enter it: arguments cannot contain NUL, and input is trimmed and limited. */
+export function typableSelector(selector: string): string {
+  if (!selector.includes('\0') && selector.trim() === selector && selector.length <= MAX_SELECTOR_LENGTH)
+    return selector;
+  return `"${printable(selector)
+    .slice(0, MAX_SELECTOR_LENGTH - 2)
+    .toWellFormed()}"`;
+}
 
 /** Follows "is". */
 export function formatLimit(rate: number): string {
