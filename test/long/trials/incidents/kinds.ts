@@ -1,5 +1,6 @@
 /** The kinds of incident that the benchmark makes. */
 import type { ExitCode } from './scores.ts';
+import { applicationTroubles } from './troubles/applications.ts';
 import { clientTroubles } from './troubles/clients.ts';
 import { diskTroubles } from './troubles/disks.ts';
 import { fileTroubles } from './troubles/files.ts';
@@ -17,6 +18,7 @@ const troubles = {
   ...networkTroubles,
   ...fileTroubles,
   ...clientTroubles,
+  ...applicationTroubles,
   ...linkTroubles,
   ...startTroubles,
   ...leakTroubles,
@@ -40,6 +42,8 @@ export interface Kind {
   readonly opens?: 0 | 1;
   /** The right exit codes of the status. With 4, one critical alert and its resolution are due; otherwise none. */
   readonly exitCodes?: readonly ExitCode[];
+  /** No node runs to send a critical alert, so this warning is due afterwards. It lasts, so the lab is replaced. */
+  readonly laterWarning?: string;
 }
 
 type Part = TroubleName | `${TroubleName}@${Exclude<Role, 'any'>}`;
@@ -127,6 +131,18 @@ export const kinds: readonly Kind[] = [
   kind(['leaseChurn'], { name: 'field-leaseChurn' }),
   // All hosts of a Consul cluster lost power: https://starbeamrainbowlabs.com/blog/article.php?article=posts%2F522-consul-cluster-recovery.html
   kind(['powerCut', 'powerCut', 'powerCut'], { name: 'field-blackout' }),
+
+  // Outages with several hosts or causes.
+  kind(['crawlingDisk', 'crawlingDisk', 'crawlingDisk'], { name: 'wide-allDisksThrottled' }),
+  kind(['cutFromLeader@follower', 'crawlingDisk@follower', 'otherEnd@leader'], { name: 'wide-linkAndDisk' }),
+  kind(['watchdog', 'watchdog', 'watchdog'], { name: 'wide-watchdog', laterWarning: 'SynodNodeDown' }),
+
+  // Only clients feel these.
+  kind(['earlyCompaction'], { name: 'app-earlyCompaction' }),
+  kind(['clientLoss'], { name: 'app-clientLoss' }),
+  kind(['hungLockHolder'], { name: 'app-hungLockHolder' }),
+  kind(['contendedKey'], { name: 'app-contendedKey' }),
+  kind(['leaseExpiry'], { name: 'app-leaseExpiry' }),
 
   // Chosen from daily operations, also without a look at the rules.
   ops('hypervisorPause', ['frozenHost@leader', 'frozenHost@follower'], [4]),

@@ -1,4 +1,4 @@
-/** A webhook on this machine's end of the lab's network. It keeps the critical alerts that the nodes send. */
+/** A webhook on this machine's end of the lab's network. It keeps the alerts that the nodes send. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -22,12 +22,14 @@ export interface Page {
 
 export class Pager {
   readonly #pages: Page[] = [];
+  readonly #warnings: Page[] = [];
   readonly #server = createServer((request, response) => {
     void json(request).then(
       (body) => {
-        for (const { status, labels } of bodySchema.parse(body).alerts)
-          if (labels.severity === 'critical')
-            this.#pages.push({ atUnixMs: Date.now(), status, name: labels.alertname });
+        for (const { status, labels } of bodySchema.parse(body).alerts) {
+          const kept = labels.severity === 'critical' ? this.#pages : this.#warnings;
+          kept.push({ atUnixMs: Date.now(), status, name: labels.alertname });
+        }
         response.end();
       },
       () => response.destroy(),
@@ -40,10 +42,17 @@ export class Pager {
     return `http://${address}:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  /** From the first one that fired since then. An earlier resolution belongs to an earlier incident. */
+  /** Critical alerts, from the first one that fired since then. An earlier resolution belongs to an earlier incident. */
   since(fromUnixMs: number): Page[] {
     const first = this.#pages.findIndex(({ atUnixMs, status }) => atUnixMs >= fromUnixMs && status === 'firing');
     return first < 0 ? [] : this.#pages.slice(first);
+  }
+
+  /** Names of the warnings that fired. */
+  warningsSince(fromUnixMs: number): string[] {
+    return this.#warnings.flatMap(({ atUnixMs, status, name }) =>
+      atUnixMs >= fromUnixMs && status === 'firing' ? name : [],
+    );
   }
 
   close(): void {

@@ -1,4 +1,6 @@
 /** The verdict on one trial, as figures and as text. */
+import { type FollowedAdvice, USAGE_EXIT_CODE } from './advice.ts';
+import { harmOf } from './harm.ts';
 import { contradictionsOf, LONGEST_GREEN_MS, LONGEST_RED_MS, outcomeOf, writeGapOf } from './judge.ts';
 import { kinds } from './kinds.ts';
 import { causeScoreOf, isAlertRight, isStatusRight, OUTAGE_MS } from './scores.ts';
@@ -7,7 +9,7 @@ import type { Trial } from './trial.ts';
 export type Result = ReturnType<typeof resultOf>;
 
 export function resultOf(trial: Trial) {
-  const { nodes, explanation, incidents, glances, answerMs } = trial;
+  const { nodes, explanation, incidents, glances, answerMs, advice = [], warnings = [] } = trial;
   const kind = kinds.find(({ name }) => name === trial.kind);
   const outcome = outcomeOf(trial);
   const times = contradictionsOf(trial);
@@ -25,7 +27,7 @@ export function resultOf(trial: Trial) {
     consoleClosed: glances === null,
     outcome,
     statusRight: isStatusRight(trial, explanation, kind?.exitCodes),
-    alertRight: isAlertRight(trial.calls, trial.pages),
+    alertRight: kind?.laterWarning ? warnings.includes(kind.laterWarning) : isAlertRight(trial.calls, trial.pages),
     cause: causeScoreOf(trial),
     writeGapMs,
     onlyStarved: outcome === 'wrongBlame' && outcomeOf(withoutStarved(trial)) === 'explained',
@@ -33,6 +35,11 @@ export function resultOf(trial: Trial) {
     redWhileServing: times.redMs > LONGEST_RED_MS,
     miscounted: opened !== wanted,
     ineffective: lacksOutage || (!hasFailed && kind?.parts.some(({ trouble }) => trouble.failsClient) === true),
+    adviceRun: advice.some(({ commands }) => commands.length > 0),
+    adviceChanges: advice.some(({ change }) => change !== undefined),
+    adviceManual: advice.some(({ commands }) => commands.length === 0),
+    harmfulAdvice: advice.some(({ change }) => change && harmOf(trial.calls, change).isHarmful),
+    invalidAdvice: advice.some(({ commands }) => commands.some(({ exitCode }) => exitCode === USAGE_EXIT_CODE)),
     ...times,
     answerMs,
     sentence: explanation.sentence,
@@ -50,7 +57,14 @@ function withoutStarved(trial: Trial): Trial {
   return { ...trial, explanation: { ...trial.explanation, causes } };
 }
 
-export const FLAWS = ['greenWhileFailing', 'redWhileServing', 'miscounted', 'ineffective'] as const;
+export const FLAWS = [
+  'greenWhileFailing',
+  'redWhileServing',
+  'miscounted',
+  'ineffective',
+  'harmfulAdvice',
+  'invalidAdvice',
+] as const;
 
 const flawsOf = (result: Result) => [
   ...(result.statusRight === false ? ['wrong status'] : []),
@@ -65,7 +79,27 @@ export function describe(trial: Trial, result: Result): string[] {
   const verdict = [`cause ${cause}`, ...flawsOf(result)].join(', ');
   const where = nodes.length > 0 ? ` on ${nodes.join(', ')}` : '';
   const head = `${verdict}: ${kind}${where}${consoleClosed ? ', console closed' : ''}; the client failed for ${failedMs} ms, through all nodes for ${writeGapMs} ms`;
-  return [head, ...[sentence, ...(isMiss(result) ? details(trial, result) : [])].map((line) => `   ${line}`)];
+  const advice = (trial.advice ?? []).flatMap((one) => describeAdvice(one, trial));
+  return [
+    head,
+    ...[sentence, ...advice, ...(isMiss(result) ? details(trial, result) : [])].map((line) => `   ${line}`),
+  ];
+}
+
+function describeAdvice({ source, text, commands, change }: FollowedAdvice, { calls }: Trial): string[] {
+  const lines = commands.map(({ line, exitCode, stderr }) =>
+    exitCode === 0 ? `ran: ${line}` : `ran, with exit code ${exitCode}: ${line}: ${stderr.trim().slice(-300)}`,
+  );
+  if (commands.length === 0) lines.push('not followed: Synod cannot run this step');
+  if (change) {
+    const { before, after } = harmOf(calls, change);
+    lines.push(
+      `failed calls at worst: ${before.failed} of ${before.calls} before, ${after.failed} of ${after.calls} after`,
+    );
+  }
+  return [`advice of the ${source}: ${text}`, ...lines.map((line) => `  ${line}`)].map((line) =>
+    line.replaceAll('\n', ' '),
+  );
 }
 
 function details(

@@ -1,5 +1,5 @@
 /**
- * `npm run test:long -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--labs N] [--out DIR] [--keep-all] [--drills]`
+ * `npm run test:long -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--labs N] [--out DIR] [--keep-all] [--no-advice] [--drills]`
  * `npm run test:long -- incidents --again DIR [--json] [--only WORD,…]`
  *
  * Makes N incidents (one of each kind) on three hosts of the lab, which needs root, half of them while no console is open.
@@ -19,6 +19,13 @@
  *   ineffective        the client should have failed and did not
  *   broken             the trouble could not be made or healed; the run goes on with a new lab
  *
+ * Before a trouble is healed, the console is opened and the first command that the status and the explanation each advise
+ * is run. `--no-advice` and `--drills` leave that out. The run fails if any advice is harmful or invalid.
+ *
+ *   adviceRun          a command was run; adviceChanges: one that changes the cluster; adviceManual: Synod cannot run a step
+ *   harmfulAdvice      the client failed more after a command than before it
+ *   invalidAdvice      the command line rejected a command that Synod had printed
+ *
  * `--drills` makes 20 incidents of the kinds whose cause has a fault. After each, it runs the drill that Synod writes from it.
  *
  *   sameCause          the explanation of the drill lists each true cause of the incident with its node
@@ -36,6 +43,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect, parseArgs } from 'node:util';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { labObstacle } from '../../../lab/obstacle.ts';
+import { isLasting } from './advice.ts';
 import { type Drilled, describeDrilled, drillOf, hasFault } from './drilled.ts';
 import { keep, keptIn } from './kept.ts';
 import { type Kind, kinds } from './kinds.ts';
@@ -58,6 +66,7 @@ const options = {
   labs: { type: 'string' },
   out: { type: 'string' },
   'keep-all': { type: 'boolean' },
+  'no-advice': { type: 'boolean' },
   drills: { type: 'boolean' },
   again: { type: 'string' },
 } as const;
@@ -80,7 +89,8 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
   if (values.again === undefined) {
     report.say(`seed ${seed}`);
     const folder = values.out ?? join(tmpdir(), `synod-incidents-${seed}`);
-    const plans = plansOf(chosen, { count, random: new Random(seed), console: values.console });
+    const followsAdvice = !values['no-advice'] && !values.drills;
+    const plans = plansOf(chosen, { count, followsAdvice, random: new Random(seed), console: values.console });
     await buildWitness();
     const queue = plans.entries();
     const settings = {
@@ -92,6 +102,7 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
   } else
     for await (const trial of keptIn(values.again))
       if (chosen.some(({ name }) => name === trial.kind)) report.add(trial);
+  if (report.results.some(({ harmfulAdvice, invalidAdvice }) => harmfulAdvice || invalidAdvice)) process.exitCode = 1;
   const figures = { ...report.figures(), seed };
   const inWords = Object.entries(figures)
     .map((figure) => figure.join(' '))
@@ -124,13 +135,13 @@ function refusalOf(given: {
 /** Half of the incidents get a closed console, as far as their kinds allow. */
 function plansOf(
   chosen: readonly Kind[],
-  given: { count: number; random: Random; console: string | undefined },
+  given: { count: number; followsAdvice: boolean; random: Random; console: string | undefined },
 ): Plan[] {
-  const { count, random } = given;
+  const { count, followsAdvice, random } = given;
   const plans = Array.from({ length: Math.ceil(count / chosen.length) }, () => random.shuffled(chosen))
     .flat()
     .slice(0, count)
-    .map((kind) => ({ kind, console: kind.console ?? given.console, random: random.fork() }));
+    .map((kind) => ({ kind, followsAdvice, console: kind.console ?? given.console, random: random.fork() }));
   const missing = Math.ceil(count / 2) - plans.filter((plan) => plan.console === 'closed').length;
   const free = random.shuffled(plans.filter((plan) => plan.console === undefined));
   const closed = new Set(free.slice(0, Math.max(0, missing)));
@@ -148,7 +159,7 @@ async function makeAll(
     for (const [at, plan] of queue) {
       try {
         if (testbed === null) {
-          testbed = await Testbed.start();
+          testbed = await Testbed.start({}, { spareHosts: plan.followsAdvice ? 1 : 0 });
           await warmUp(testbed);
         }
         const trial = await makeTrial(testbed, plan);
@@ -158,11 +169,12 @@ async function makeAll(
           report.say(`   kept: ${path}.incident`);
         }
         if (drills) report.addDrilled(await drillOf(testbed, trial));
+        if (plan.kind.laterWarning === undefined && !trial.advice?.some(isLasting)) continue;
       } catch (error) {
         report.addBroken(plan.kind, error);
-        await testbed?.down();
-        testbed = null;
       }
+      await testbed?.down();
+      testbed = null;
     }
   } finally {
     await testbed?.down();
@@ -223,6 +235,9 @@ class Report {
       wrongBlame: counted(({ outcome }) => outcome === 'wrongBlame'),
       onlyStarved: counted(({ onlyStarved }) => onlyStarved),
       unknown: counted(({ outcome }) => outcome === 'unknown'),
+      adviceRun: counted(({ adviceRun }) => adviceRun),
+      adviceChanges: counted(({ adviceChanges }) => adviceChanges),
+      adviceManual: counted(({ adviceManual }) => adviceManual),
       ...Object.fromEntries(FLAWS.map((flaw) => [flaw, counted((result) => result[flaw])])),
       ...(drills.length > 0 && {
         drilled: drills.length,

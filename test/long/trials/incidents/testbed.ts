@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { ClusterSettings } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import type { EngineResources } from '../../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
-import type { KeyPair } from '../../../../electron/engine/state/certificates/certificates.ts';
+import { issue, type KeyPair, userLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -34,6 +34,7 @@ export interface TestbedNode {
   readonly unit: string;
   readonly host: LabHost;
   readonly endpoint: string;
+  /** As the application `batch`, so that a limit on a troublemaker does not hit the independent client. */
   readonly connect: () => EtcdClient;
 }
 
@@ -48,6 +49,8 @@ export class Testbed {
   #witness: Witness | null = null;
   /** The operator's certificate files. */
   access = { ca: '', cert: '', key: '' };
+  /** The credentials of `connect`. */
+  batchTls = { ca: '', cert: '', key: '' };
 
   private constructor(lab: Lab) {
     this.lab = lab;
@@ -78,6 +81,18 @@ export class Testbed {
   get authority(): KeyPair {
     const { ca } = this.access;
     return { certificate: readFileSync(ca, 'utf8'), key: readFileSync(join(dirname(ca), 'ca.key'), 'utf8') };
+  }
+
+  async credentialsOf(application: string): Promise<Testbed['batchTls']> {
+    const { certificate: cert, key } = await issue(this.authority, userLeaf(application), Date.now());
+    return { ca: this.authority.certificate, cert, key };
+  }
+
+  /** Adds the first spare host to the fleet, and returns its name. undefined: there is none. */
+  async addSpareHost(): Promise<string | undefined> {
+    const host = this.lab.hosts[this.nodes.length];
+    if (host) await addLabHost(await this.console(), host, { name: host.name, user: 'root' });
+    return host?.name;
   }
 
   etcdctl(...words: string[]): Promise<string> {
@@ -132,15 +147,14 @@ export class Testbed {
     this.clusterId = clusterId;
     const { endpoints, tls: paths } = await client.clusters.access({ clusterId });
     this.access = paths ?? this.access;
-    const read = (file: keyof Testbed['access']) => readFileSync(this.access[file], 'utf8');
-    const tls = { ca: read('ca'), cert: read('cert'), key: read('key') };
+    this.batchTls = await this.credentialsOf('batch');
     this.nodes = ((await client.fleet.get()).clusters[0]?.nodes ?? []).map(({ nodeId, name, hostId }, at) => ({
       nodeId,
       name,
       unit: `synod-${nodeId}.service`,
       host: hosts[hostIds.indexOf(hostId)] as LabHost,
       endpoint: endpoints[at] ?? '',
-      connect: () => new EtcdClient({ endpoint: endpoints[at] ?? '', tls }),
+      connect: () => new EtcdClient({ endpoint: endpoints[at] ?? '', tls: this.batchTls }),
     }));
     await Promise.all(this.nodes.map(giveOwnClock));
   }

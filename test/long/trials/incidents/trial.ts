@@ -1,9 +1,10 @@
-/** Makes one incident, heals it, and collects what Synod and the independent client saw of it. */
+/** Makes one incident, follows Synod's advice, heals it, and collects what Synod and the independent client saw of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Explanation } from '../../../../electron/contract/causes.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
 import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
+import { type FollowedAdvice, followAdvice, removeLimits } from './advice.ts';
 import { type Evidence, type Glance, LONGEST_GREEN_MS, LONGEST_RED_MS } from './judge.ts';
 import type { Kind } from './kinds.ts';
 import type { Page } from './pager.ts';
@@ -26,15 +27,22 @@ export interface Trial extends Evidence {
   /** From before the preparation to after the recovery. */
   readonly whole: Period;
   readonly pages: readonly Page[];
+  /** These are missing in older records. */
+  readonly warnings?: readonly string[];
+  readonly advice?: readonly FollowedAdvice[];
 }
 
 export interface Plan {
   readonly kind: Kind;
   readonly isConsoleClosed: boolean;
+  readonly followsAdvice: boolean;
   readonly random: Random;
 }
 
-export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, random }: Plan): Promise<Trial> {
+export async function makeTrial(
+  testbed: Testbed,
+  { kind, isConsoleClosed, followsAdvice, random }: Plan,
+): Promise<Trial> {
   const parts = cast(kind, { testbed, leader: await testbed.whole(), random });
   const preparedUnixMs = Date.now();
   for (const { trouble, setting } of parts) await trouble.prepare?.(setting);
@@ -47,14 +55,18 @@ export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, rando
     );
     await sleep(lengthOf(kind, random));
     const asked = { fromUnixMs, toUnixMs: Date.now() };
-    const meanwhile = kind.isAskedMeanwhile ? await sleep(OPENING_MS).then(() => ask(testbed, asked)) : null;
-    await Promise.all(heals.map((heal) => heal()));
-    await testbed.witness.served();
-    const calm = sleep(CALM_MS);
-    if (isConsoleClosed) await sleep(OPENING_MS);
-    await testbed.whole();
-    await calm;
-    const pages = await pagesSince(testbed, fromUnixMs);
+    if (isConsoleClosed || kind.isAskedMeanwhile) await sleep(OPENING_MS);
+    const early = followsAdvice || kind.isAskedMeanwhile ? await ask(testbed, asked) : null;
+    const advice = followsAdvice && early ? await followAdvice(testbed, early.explanation) : [];
+    await removeLimits(testbed, advice);
+    // The healing of a trouble, and the independent client, know only the nodes that were there before.
+    const hasLostNode = advice.some(({ change }) => change?.removedEndpoints.length);
+    const healing = heals.map((heal) => heal());
+    await (hasLostNode
+      ? Promise.allSettled(healing)
+      : Promise.all(healing).then(() => recovered(testbed, isConsoleClosed)));
+    const meanwhile = kind.isAskedMeanwhile || hasLostNode ? early : null;
+    const pages = await pagesSince(testbed, fromUnixMs, kind);
     if (kind.hasLaterFault) await injectFault(testbed, parts[0]?.setting.others[0]);
     const whole = { fromUnixMs: preparedUnixMs, toUnixMs: Date.now() };
     const incidents = await (await testbed.console()).incidents.list();
@@ -68,7 +80,9 @@ export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, rando
       })),
       ...answer,
       pages,
-      isOngoing: meanwhile !== null && parts.length > 1,
+      warnings: testbed.pager.warningsSince(fromUnixMs),
+      advice,
+      isOngoing: kind.isAskedMeanwhile === true && parts.length > 1,
       whole,
       calls: testbed.witness.calls({ ...whole, fromUnixMs }),
       glances: stopGlancing?.() ?? null,
@@ -79,10 +93,19 @@ export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, rando
   }
 }
 
-async function pagesSince({ pager }: Testbed, fromUnixMs: number): Promise<Page[]> {
+async function recovered(testbed: Testbed, isConsoleClosed: boolean): Promise<void> {
+  await testbed.witness.served();
+  const calm = sleep(CALM_MS);
+  if (isConsoleClosed) await sleep(OPENING_MS);
+  await testbed.whole();
+  await calm;
+}
+
+async function pagesSince({ pager }: Testbed, fromUnixMs: number, { laterWarning }: Kind): Promise<Page[]> {
   const count = (wanted: Page['status']) => pager.since(fromUnixMs).filter(({ status }) => status === wanted).length;
   const deadline = Date.now() + RESOLUTION_MS;
-  while (count('resolved') < count('firing') && Date.now() < deadline) await sleep(GLANCE_MS);
+  const lacksWarning = () => laterWarning !== undefined && !pager.warningsSince(fromUnixMs).includes(laterWarning);
+  while ((count('resolved') < count('firing') || lacksWarning()) && Date.now() < deadline) await sleep(GLANCE_MS);
   return pager.since(fromUnixMs);
 }
 

@@ -16,6 +16,8 @@ async function repair({ node }: Setting): Promise<void> {
 
 export const diskTroubles = {
   slowDisk: { cause: 'slowDisk', make: (setting) => failing(setting, { flushMs: setting.random.integer(80, 600) }) },
+  /** Each sync completes, but after the client's timeout. */
+  crawlingDisk: { cause: 'slowDisk', lastsMs: 25_000, make: (setting) => failing(setting, { flushMs: 3500 }) },
   hangingDisk: { cause: 'slowDisk', lastsMs: 13_000, make: (setting) => failing(setting, { stalled: true }) },
   readOnly: {
     cause: 'diskFailed',

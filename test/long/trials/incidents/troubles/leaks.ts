@@ -1,5 +1,4 @@
 /** Clients that pile up watches and leases, after public reports. */
-import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestOp, WatchCreateRequest, WatchRequest } from '../../../../../cluster-node/shared/contract/etcd/rpc.ts';
@@ -8,12 +7,11 @@ import { dropKeys, repeating, type Setting, startLoad, type Trouble } from './tr
 const LEASE_SECONDS = 2;
 
 /** Opens that many watches of `load/` on one stream, and discards their events. Returns the function that ends them. */
-async function watch({ node, testbed: { access } }: Setting, count: number): Promise<() => void> {
+async function watch({ node, testbed }: Setting, count: number): Promise<() => void> {
   const value = WatchCreateRequest.create({ key: Buffer.from('load/'), rangeEnd: Buffer.from('load0') });
   const request = WatchRequest.encode({ requestUnion: { $case: 'createRequest', value } }).finish();
   const framed = Buffer.concat([Uint8Array.of(0, 0, 0, 0, request.length), request]);
-  const tls = { ca: readFileSync(access.ca), cert: readFileSync(access.cert), key: readFileSync(access.key) };
-  const session = connect(node.endpoint, tls);
+  const session = connect(node.endpoint, testbed.batchTls);
   const stream = session.request({
     ':method': 'POST',
     ':path': '/etcdserverpb.Watch/Watch',

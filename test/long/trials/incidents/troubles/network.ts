@@ -55,6 +55,14 @@ export const networkTroubles = {
     failsClient: true,
     make: ({ node }) => filter([[node], `${toClientPort} reject with tcp reset`]),
   },
+  /** The nodes still reach each other's client ports. */
+  clientLoss: {
+    cause: 'clientNetwork',
+    isEverywhere: true,
+    lastsMs: 25_000,
+    make: ({ testbed: { nodes, lab } }) =>
+      filter([nodes, `ip saddr 10.77.${lab.subnet}.1 ${toClientPort} numgen random mod 100 < 30 drop`]),
+  },
   /** Only the console loses the host. */
   sshLost: {
     cause: null,

@@ -17,6 +17,17 @@ export const startTroubles = {
       return Promise.resolve(() => stop().then(() => systemctl(node, 'start')));
     },
   },
+  /** A watchdog kills each new process before it serves. */
+  watchdog: {
+    cause: 'killed',
+    failsClient: true,
+    lastsMs: 20_000,
+    make: async ({ node }) => {
+      const loop = `while sleep 0.2; do systemctl kill --kill-whom=main -s KILL ${node.unit} 2>/dev/null; done`;
+      await node.host.root(`systemd-run -q --collect -u impatient sh -c '${loop}'`);
+      return () => node.host.root('systemctl stop impatient');
+    },
+  },
   /** A forgotten second instance held etcd's port: https://github.com/etcd-io/etcd/issues/5688 */
   portsTaken: {
     cause: 'failed',
