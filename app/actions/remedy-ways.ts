@@ -2,6 +2,7 @@
 import { actionSchema } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
+import { settingTexts } from '../../electron/contract/settings.ts';
 import { linkToRevokeBy } from '../route/data-places.ts';
 import { type ClusterTab, parseRoute } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
@@ -19,17 +20,17 @@ type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'> & Partia
 
 /** In the order of the remedies, without those that have no place in the console. */
 export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way & Pick<Remedy, 'kind'>)[] {
-  // Raising the quota leads to the plan.
-  const hasQuota = remedies.some(({ kind }) => kind === 'raiseQuota');
+  // Raising a setting leads to the plan.
+  const hasSetting = remedies.some(({ kind }) => kind === 'raiseQuota' || kind === 'raiseSetting');
   const ways = remedies.flatMap((remedy) => {
-    const way = hasQuota && remedy.kind === 'applyPlan' ? undefined : wayOf(remedy, cluster);
+    const way = hasSetting && remedy.kind === 'applyPlan' ? undefined : wayOf(remedy, cluster);
     return way ? { ...way, kind: remedy.kind } : [];
   });
   return [...new Map(ways.map((way) => [way.label, way])).values()];
 }
 
 function wayOf(
-  { kind, node: name, host, client, command, action, rate }: Remedy,
+  { kind, node: name, host, client, command, action, rate, setting }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -47,6 +48,10 @@ function wayOf(
     },
   });
   const dialog = (label: string, which: ClusterDialog) => over(label, () => openClusterDialog(which, clusterId));
+  const editSettings = () => {
+    goTo({ screen: 'cluster', clusterId, tab: 'settings' });
+    openClusterDialog('settings', clusterId);
+  };
   const toContinue = {
     restore: dialog('Continue the restore…', 'restoreInPlace'),
     undoRestore: tab('Continue under “Data set aside”', 'backups'),
@@ -80,13 +85,8 @@ function wayOf(
     },
     addNode: over('Add a node…', () => requestedMembers.set({ clusterId, kind: 'add', nodeId: '' })),
     recoverCluster: { label: 'Recover…', run: () => askRecovery(clusterId) },
-    raiseQuota: {
-      label: 'Raise the quota…',
-      run: () => {
-        goTo({ screen: 'cluster', clusterId, tab: 'settings' });
-        openClusterDialog('settings', clusterId);
-      },
-    },
+    raiseQuota: { label: 'Raise the quota…', run: editSettings },
+    ...(setting && { raiseSetting: { label: `Raise “${settingTexts[setting].label}”…`, run: editSettings } }),
     rotateCertificates: dialog('Replace the certificates…', 'rotate'),
     replaceAuthority: dialog('Replace the certificates…', 'rotate'),
     replaceLostAuthority: dialog('Replace the certificates…', 'rotate'),

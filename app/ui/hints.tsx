@@ -23,6 +23,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   abandonChange: ['To abandon the change, click “Abandon” under', 'settings'],
   testAlerts: ['To see and test where alerts are sent, go to', 'alerts'],
   raiseQuota: ['To raise the quota, go to', 'settings'],
+  raiseSetting: ['To raise the setting, go to', 'settings'],
   recordChanges: ['Turn on “Record changes” under', 'settings'],
   showChanges: ['To list key changes, open “Changes” under', 'data'],
   destroyCluster: ['“Destroy” is under', 'settings'],

@@ -22,21 +22,8 @@ import type { Values } from './command.ts';
 import { note, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
 import { commaList, parsed, portNumber, repeated } from './options.ts';
+import { settingFlags } from './setting-flags.ts';
 import { readCertificateFiles } from './text-input.ts';
-
-const settingFlags = {
-  autoCompaction: '--auto-compaction <rule>',
-  quotaBytes: '--quota <size>',
-  watchProgressMs: '--watch-progress <time>',
-  listenMetrics: '--listen-metrics <port>',
-  maxTxnOps: '--max-txn-ops <number>',
-  maxRequestBytes: '--max-request-bytes <size>',
-  maxConnections: '--max-connections <number>',
-  backupEveryMs: '--backup-every <time>',
-  recordChanges: '--record-changes <on|off>',
-  leaderSite: '--leader-site <site>',
-  tlsSans: '--tls-san <names>',
-} as const satisfies Record<SettingName, string>;
 
 /** Its value is the change that it asks for. */
 function settingOption(name: SettingName) {

@@ -4,6 +4,8 @@ import { typableSelector } from '../../cluster-node/shared/contract/clients/clie
 import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
+import { settingTexts } from '../contract/settings.ts';
+import { settingFlags } from './setting-flags.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
 import { again, argumentWith, commandLine, type OtherOptions, option } from './again.ts';
 
@@ -22,6 +24,12 @@ function wordsOf(command: ReseedCommand, cluster: string): string[] {
   const options = ['--into', cluster, ...option('--bump-revision', bump)];
   if (command.revision === undefined) return ['cluster', 'restore', ...argumentWith(command.file, options)];
   return ['cluster', 'restore', '--revision', String(command.revision), ...options];
+}
+
+function toRaise({ cluster, setting = 'quotaBytes', value }: Names): string[] {
+  const [flag = '', placeholder = ''] = settingFlags[setting].split(' ');
+  const shown = value ? settingTexts[setting].show({ [setting]: value }) : placeholder.slice(1, -1).toUpperCase();
+  return ['cluster', 'configure', cluster, flag, shown];
 }
 
 const NO_CLUSTER = 'CLUSTER';
@@ -61,7 +69,8 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     command ? wordsOf(command, cluster) : ['cluster', 'status', cluster],
   ],
   abandonChange: ({ cluster }) => ['To abandon the change', ['cluster', 'abandon', cluster]],
-  raiseQuota: ({ cluster }) => ['To raise the quota', ['cluster', 'configure', cluster, '--quota', 'SIZE']],
+  raiseQuota: (names) => ['To raise the quota', toRaise(names)],
+  raiseSetting: (names) => ['To raise the setting', toRaise(names)],
   recordChanges: ({ cluster }) => ['To turn it on', ['cluster', 'configure', cluster, '--record-changes', 'on']],
   testAlerts: ({ cluster }) => ['To test it', ['alert', 'test', cluster]],
   disarmAlarms: ({ cluster }) => ['To disarm it', ['cluster', 'disarm', cluster]],

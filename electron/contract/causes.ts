@@ -1,5 +1,6 @@
 /** Why a cluster behaved as it did in a period. All times are on the engine's clock. */
 import * as z from 'zod';
+import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
 import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
 import {
@@ -66,6 +67,8 @@ export const factsSchema = z.object({
   /** When the first certificate in the files of this console expires. */
   certificatesExpireAtUnixMs: z.number().nullable().optional(),
   keys: clusterKeysViewSchema.optional(),
+  /** As they were when the facts were gathered. */
+  settings: capacitiesSchema.optional(),
   ...period,
   heartbeatMs: z.number(),
   electionTimeoutMs: z.number(),

@@ -3,6 +3,7 @@
  * command line turns each remedy into a command, and the window says where to find it.
  */
 import * as z from 'zod';
+import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { runbookSchema } from '../../cluster-node/shared/contract/common/runbooks.ts';
 import { reseedCommandSchema } from './reseed-command.ts';
 
@@ -23,6 +24,7 @@ export const remedySchema = z.object({
     'continueChange',
     'abandonChange',
     'raiseQuota',
+    'raiseSetting',
     'revokeLeases',
     'limitClient',
     'unlimitClient',
@@ -92,6 +94,9 @@ export const remedySchema = z.object({
   revision: z.number().int().optional(),
   /** The advised limit, in requests per second. */
   rate: z.number().int().optional(),
+  /** The setting to raise, and its advised value. */
+  setting: capacitiesSchema.keyof().optional(),
+  value: z.number().optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */

@@ -6,7 +6,7 @@ import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { checkOperation, checkRange, checkTxn, isLarge } from '../../kv/check.ts';
 import type { Operation } from '../../kv/command.ts';
-import { etcdErrors } from '../../kv/errors.ts';
+import { type EtcdError, etcdErrors } from '../../kv/errors.ts';
 import type { OperationResult } from '../../kv/execute.ts';
 import { decodePut } from '../../kv/put-request.ts';
 import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../../kv/transaction.ts';
@@ -42,7 +42,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
   ): Promise<T> {
     if (call.requestBytes > maxRequestBytes) fail(etcdErrors.requestTooLarge);
     const error = operation.kind === 'txn' ? checkTxn(operation.request, maxTxnOps) : checkOperation(operation);
-    if (error) fail(error);
+    if (error) reject(call, error);
     const logged: Operation = isLarge(operation, call.requestBytes) ? { ...operation, isLarge: true } : operation;
     if (logged.isLarge) refuseWhileUpgrading(port, 'largeRequests', port.hasLargeWrites);
     return proposePermitted(port, logged, call).then((result) => {
@@ -94,7 +94,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
       });
     }
     const flaw = checkTxn(request, maxTxnOps);
-    if (flaw) fail(flaw);
+    if (flaw) reject(call, flaw);
     return read(call, isSerializable(request), () => {
       const error = call.caller.denial((rights) => rights.mayTransact(request));
       if (error) fail(error);
@@ -129,6 +129,11 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
       }),
     ],
   ];
+}
+
+function reject({ counted }: Call, flaw: EtcdError): never {
+  if (flaw === etcdErrors.tooManyOps) counted.note('oversizedTransactions');
+  fail(flaw);
 }
 
 /** Counts the call under the key's prefix. */

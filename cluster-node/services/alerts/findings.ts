@@ -1,5 +1,6 @@
 /** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
 
+import type { Capacities } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { stops } from '../../shared/contract/common/alarms.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
@@ -16,7 +17,7 @@ import type { Alert } from './alert.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
 export interface Knowledge {
-  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: Capacities | undefined };
   readonly self: number;
   readonly members: readonly NamedMember[];
   /** The own one among them. Nodes of earlier releases send none. */
@@ -139,6 +140,7 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
   });
   return {
     cluster,
+    settings: cluster.settings,
     atUnixMs,
     voters,
     nodes,
@@ -197,7 +199,12 @@ function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
 
 function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause' | 'advice'> {
   const main = mainCauseOf(verdict);
-  if (main === undefined) return { text: [text, ...circumstancesIn(verdict)].join(' ') };
+  if (main === undefined) {
+    // The alert's own text already says why clients are refused.
+    const refusal = verdict.findings.find(({ ofClients, diagnosis }) => ofClients && diagnosis);
+    const advice = refusal && verdict.situation.quorum.hasQuorum ? adviceIn(refusal) : undefined;
+    return { text: [text, ...circumstancesIn(verdict)].join(' '), advice };
+  }
   const behind = main.diagnosis?.isShared ? [] : causeBehind(main);
   const label = main.diagnosis && behind.length === 0 ? 'Main cause' : 'Main symptom';
   const sentences = [text, `${label}: ${causeOf(verdict)}.`, ...behind, ...circumstancesIn(verdict)];

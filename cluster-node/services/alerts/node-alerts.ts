@@ -1,4 +1,5 @@
 /** A node's side of its alerts. Without receivers there is no thread and no timer. */
+import { capacitiesSchema } from '../../shared/contract/cluster/cluster-settings.ts';
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
@@ -122,7 +123,7 @@ export class NodeAlerts {
   #start(configured: Configured): Worker {
     const { config, self, birthPath } = this.#parts.loaded;
     const workerData: ThreadData = {
-      cluster: { clusterId: config.clusterId, name: config.clusterName },
+      cluster: { clusterId: config.clusterId, name: config.clusterName, settings: capacitiesSchema.parse(config) },
       self,
       electionTimeoutMs: config.electionTimeoutMs,
       keptPath: join(dirname(birthPath), nodeLayout.alerts),

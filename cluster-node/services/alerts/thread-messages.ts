@@ -1,4 +1,5 @@
 /** What a node and its thread for alerts say to each other. */
+import type { Capacities } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import type { AlertStatus, AlertTest } from '../../shared/contract/services/alerts.ts';
 import type { Secrets } from '../../shared/contract/services/duties.ts';
@@ -8,7 +9,7 @@ import type { Way } from './alerter.ts';
 import type { NamedMember } from './report.ts';
 
 export interface ThreadData {
-  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly cluster: { readonly clusterId: string; readonly name: string; readonly settings?: Capacities };
   readonly self: Pick<NamedMember, 'memberSlot' | 'name'>;
   readonly electionTimeoutMs: number;
   /** The file that keeps the alerts over a restart. */

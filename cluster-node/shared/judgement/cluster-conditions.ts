@@ -4,17 +4,13 @@ import type { ClientFinding } from '../contract/clients/client-service.ts';
 import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
-import { apiServersIn, type ExpiringCertificate, limitsIn, mostUrgent } from '../contract/clients/serving.ts';
+import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
 import { isDueToDisks } from './disk-waits.ts';
-import { describeLimitEffect } from '../contract/clients/client-limits.ts';
-import { formatHeld } from '../contract/clients/holdings.ts';
-import { selectsApiServer } from '../contract/clients/kubernetes.ts';
-import { largeHoldersIn } from './large-holders.ts';
-import { signOfRefusal } from './signs.ts';
+import { demandConditions, signOfRefusal } from './client-conditions.ts';
 
 const PHASES = {
   installing: 'Being set up',
@@ -174,7 +170,7 @@ export const warnings = {
         .map((ofClients) => ({
           ...quoted(clientReason(ofClients, nameIn(now))),
           ofClients,
-          sign: signOfRefusal(ofClients),
+          sign: signOfRefusal(ofClients, now),
         })),
     health: 'warn',
     says: ['is failing client requests', 'failed client requests'],
@@ -292,26 +288,7 @@ export const warnings = {
     health: 'note',
     says: ['has a client with a short-lived certificate', 'had a client with a short-lived certificate'],
   },
-  clientHoldsMuch: {
-    rule: (now) =>
-      largeHoldersIn(now).map((excess) => {
-        const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
-        return quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`);
-      }),
-    health: 'note',
-    says: ['has a client that holds too many resources', 'had a client that held too many resources'],
-  },
-  limitFailsRequests: {
-    rule: (now) => limitsAt(now, { isHarmful: true }),
-    health: 'warn',
-    says: ['has a limit that makes requests fail', 'had a limit that made requests fail'],
-    advice: () => 'Raise or remove the limit, unless you intend these requests to fail.',
-  },
-  clientLimited: {
-    rule: (now) => limitsAt(now, { isHarmful: false }),
-    health: 'note',
-    says: ['limits a client', 'limited a client'],
-  },
+  ...demandConditions,
   // All nodes hold the same database, so this is one finding, for the node that has the least time.
   quotaFilling: {
     rule: ofCluster(({ nodes }) => {
@@ -344,17 +321,6 @@ function ofBackups(condition: BackupTrouble['condition']) {
       found?.condition === condition && said(`${found.text} ${found.nextStep}`, quoted(found.text).text[1]),
   );
   return { rule, health: 'note', incident: ['backup', 'warn'] } as const;
-}
-
-/** A block is meant to make requests fail, but hardly those of a whole Kubernetes cluster. */
-function limitsAt({ nodes }: Situation, { isHarmful }: { readonly isHarmful: boolean }): Occurrence[] {
-  const reports = nodes.map(({ report }) => report?.serving);
-  const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
-  const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
-  return limitsIn(reports).flatMap((limit) => {
-    const harms = Boolean(limit.failed) && (limit.rate > 0 || selectsApiServer(limit.client, apiServersIn(reports)));
-    return harms === isHarmful ? quoted(describeLimitEffect(limit) + gap) : [];
-  });
 }
 
 function presentedIn({ nodes }: Situation): ExpiringCertificate[] {

@@ -4,6 +4,7 @@
  */
 import type { NodeGlance, RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
 import type { PathFlaw, PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { Capacities } from '../contract/cluster/cluster-settings.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { Erred } from '../contract/common/error-kinds.ts';
 import type { BackupTrouble } from '../contract/services/backups.ts';
@@ -115,6 +116,7 @@ export interface Evidence {
   readonly voters: readonly number[];
   readonly nodes: readonly NodeEvidence[];
   readonly certificatesExpireAtUnixMs?: number | null;
+  readonly settings?: Capacities | undefined;
   readonly backupTrouble?: BackupTrouble | null;
   readonly consolePaths?: readonly ConsolePath[];
   /** The console has lately stood still, so its observations are late. */

@@ -376,12 +376,12 @@ export function badParts(reasons: NodeReport['host'] = []): Occurrence[] {
 }
 
 function underAlarm(isMeant: (kind: AlarmKind) => boolean): Condition['rule'] {
-  return ({ nodes }) => {
+  return (now) => {
     const all: Occurrence[] = [];
-    for (const node of nodes)
+    for (const node of now.nodes)
       for (const alarm of node.report?.alarms ?? [])
         if (isMeant(alarm.kind))
-          all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, nodes) });
+          all.push({ ...quoted(sentenceOf(alarm.text)), node, alarm, sign: signOfAlarm(alarm, now) });
     return all;
   };
 }

@@ -1,9 +1,9 @@
 /** What the evidence of one moment shows about the cause of a finding. undefined: too little to name a cause. */
-import type { ClientFinding } from '../contract/clients/client-service.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import { LONG_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
 import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
 import { commonEnds, type Sign } from './causes/diagnosis.ts';
+import { signOfQuota } from './client-conditions.ts';
 import type { Occurrence, Situation } from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
 
@@ -15,15 +15,11 @@ export function signOfAbsence({ absence, exit, shortage }: NodeEvidence): Occurr
   return absence === 'exited' && exit?.exitReason ? { name: causeOfExit(exit), details } : { details };
 }
 
-export function signOfAlarm(alarm: Alarm, nodes: readonly NodeEvidence[]): Occurrence['sign'] {
+export function signOfAlarm(alarm: Alarm, now: Situation): Occurrence['sign'] {
   const name = causeOfAlarm(alarm);
+  if (name === 'quotaReached') return signOfQuota(now);
   if (name !== 'peerRefused') return { name, details: { isAlarm: true } };
-  return { name, nodes: nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
-}
-
-export function signOfRefusal({ kind }: ClientFinding): Occurrence['sign'] {
-  if (kind !== 'unauthenticated' && kind !== 'denied') return undefined;
-  return { name: 'clientsUnauthorized', details: { isDenied: kind === 'denied' } };
+  return { name, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
 }
 
 /** A link is cut only if both ends are running, it has long been silent, and neither end has found another reason. */

@@ -69,15 +69,19 @@ test('kube-controller-manager stays the leader while a flood exceeds the limit o
   const { site, api } = await startApiServer(cluster, context);
   const manager = site.start('kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --controllers=namespace');
   await api.get(LEASE);
-  const create = () =>
-    api.open('POST', `${MAPS}?timeout=5s`, { metadata: { generateName: 'flood' } }).then(
-      (response) => response.resume(),
-      () => null,
+  // Ten requests per second cannot serve 100 callers within their timeout. The callers end with the API server.
+  const create = (): void =>
+    void api.open('POST', `${MAPS}?timeout=5s`, { metadata: { generateName: 'flood' } }).then(
+      (response) =>
+        response
+          .on('error', () => {})
+          .on('end', create)
+          .resume(),
+      () => {},
     );
-  const flood = setInterval(() => void create(), 10);
-  context.onTestFinished(() => clearInterval(flood));
 
   expect(await limitTo(10)).toMatch(/Kubernetes API server.*may lose their leadership.*Priority and Fairness/);
+  for (let caller = 0; caller < 100; caller++) create();
   await throughout(async () => expect(manager.exitCode).toBeNull());
   await api.call('GET /livez', [200]);
   await until('the warning', async () => /made [\d,]+ requests fail/.test((await health())?.detail ?? ''), WAIT_MS);

@@ -75,6 +75,7 @@ export class CountedCall {
 
   /** Ends a limit's delay, which is intended and so does not count as the cluster's latency. */
   admitted(): void {
+    this.note('delayedCalls');
     this.isLimited = false;
     this.startedAtMs = this.#sink?.nowMs() ?? this.startedAtMs;
   }

@@ -139,6 +139,8 @@ export const nodeFigures = {
   brokenConnections: 'sum',
   /** Size of the node's own backups that it would delete to make room. */
   deletableBackupBytes: 'max',
+  oversizedTransactions: 'sum',
+  delayedCalls: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

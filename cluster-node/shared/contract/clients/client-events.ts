@@ -23,6 +23,10 @@ export const clientEventKinds = [
   'openedConnections',
   /** A connection ended with a network error, such as a reset. */
   'brokenConnections',
+  /** A transaction was rejected because it had too many operations. */
+  'oversizedTransactions',
+  /** A call ran after a limit had delayed it. */
+  'delayedCalls',
 ] as const;
 export type ClientEventKind = (typeof clientEventKinds)[number];
 

@@ -60,7 +60,12 @@ export interface Excess {
   readonly client: string;
   readonly resource: Resource;
   readonly amount: number;
+  /** Most of its connections are known to be unused. */
+  readonly isLeak?: boolean;
 }
+
+const hasMostlyUnused = ({ connections, connectionsInUse = connections }: Holding) =>
+  connectionsInUse < connections / 4;
 
 /** `rows` has one row for each client. */
 export function excessesIn(rows: readonly Holding[]): Excess[] {
@@ -70,6 +75,7 @@ export function excessesIn(rows: readonly Holding[]): Excess[] {
       client: same[0] && same.length === 1 ? clientName(same[0]) : application,
       resource,
       amount: same.reduce((sum, row) => sum + row[resource], 0),
+      ...(resource === 'connections' && same.every(hasMostlyUnused) && { isLeak: true }),
     }));
   });
 }

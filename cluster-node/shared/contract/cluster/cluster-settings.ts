@@ -106,3 +106,25 @@ export function metricsListenerOf(
   const wanted = settings?.listenMetrics;
   return wanted === undefined ? null : { address: wanted.address ?? nodeAddress, port: wanted.port };
 }
+
+/** The settings that clients can outgrow. */
+export const capacitiesSchema = clusterSettingsSchema.pick({
+  quotaBytes: true,
+  maxConnections: true,
+  maxRequestBytes: true,
+  maxTxnOps: true,
+});
+export type Capacities = z.infer<typeof capacitiesSchema>;
+
+/** A value with room to grow. The size of a refused request is unknown, so those limits rise further. null: it cannot rise. */
+export function raisedValue(setting: keyof Capacities, settings: Capacities): number | null {
+  const { quotaBytes = Infinity, maxConnections = DEFAULT_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;
+  const wanted = {
+    quotaBytes: 2 * quotaBytes,
+    maxConnections: Math.max(DEFAULT_CONNECTIONS, 2 * maxConnections),
+    maxRequestBytes: MOST_REQUEST_BYTES,
+    maxTxnOps: 8 * maxTxnOps,
+  }[setting];
+  const value = Math.min(wanted, capacitiesSchema.shape[setting].unwrap().maxValue ?? Infinity);
+  return wanted === Infinity || value === settings[setting] ? null : value;
+}

@@ -1,4 +1,5 @@
 /** The causes that lie in the behaviour of clients. */
+import { adviceOnDemand, adviceOnLimit } from './client-advice.ts';
 import type { CauseDescription } from './description.ts';
 
 export const clientCauses = {
@@ -7,9 +8,13 @@ export const clientCauses = {
     title: 'Quota reached',
     brief: () => 'quota reached',
     alarms: { memoryShort: 'had reached the quota' },
-    advice: () => ['Delete keys and compact the history, or raise the quota.', [], 'quota-reached'],
+    advice: ({ demand = { resource: 'keys' } }) => adviceOnDemand(demand),
   },
-  clientHoarding: { title: 'Resources held by a client', brief: () => 'a client held too much' },
+  clientHoarding: {
+    title: 'Resources held by a client',
+    brief: () => 'a client held too much',
+    advice: ({ demand }) => adviceOnDemand(demand),
+  },
   historyCompacted: { title: 'History compacted too early', brief: () => 'history compacted too early' },
   leasesRevoked: { title: 'Leases revoked by another client', brief: () => 'leases revoked by another client' },
   lockHeld: { title: 'Lock not released', brief: () => 'a client kept a lock' },
@@ -30,5 +35,9 @@ export const clientCauses = {
       'clients-not-served',
     ],
   },
-  requestRefused: { title: 'Requests refused', brief: () => 'requests refused' },
+  requestRefused: {
+    title: 'Requests refused',
+    brief: () => 'requests refused',
+    advice: ({ demand, limit }) => (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit)),
+  },
 } as const satisfies Record<string, CauseDescription>;

@@ -1,4 +1,7 @@
 /** What the catalog says about a cause, whoever has found it. */
+import type { Client } from '../../contract/clients/client-calls.ts';
+import type { Resource } from '../../contract/clients/holdings.ts';
+import type { Capacities } from '../../contract/cluster/cluster-settings.ts';
 import type { RefusalReason } from '../../contract/cluster/link-flaws.ts';
 import type { AlarmKind } from '../../contract/common/alarms.ts';
 import type { ExitReason } from '../../contract/common/exit-codes.ts';
@@ -12,9 +15,32 @@ type View = 'showStatus' | 'showPlan' | 'showClients' | 'checkHosts';
 type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms';
 /** Those of the console's remedies that the catalog and the conditions recommend. */
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
+export type ClientRemedy =
+  | { readonly kind: 'limitClient' | 'unlimitClient' | 'revokeLeases'; readonly client: string; readonly rate?: number }
+  | { readonly kind: 'raiseQuota' | 'raiseSetting'; readonly setting: keyof Capacities; readonly value?: number };
+
+/** What clients ask too much of. A missing field is unknown. */
+export interface Demand {
+  readonly resource: Resource | 'keys' | 'history' | 'requests' | 'requestSize' | 'transactionSize';
+  /** The name that selects the responsible client in a limit. */
+  readonly client?: string | undefined;
+  readonly isLeak?: boolean;
+  /** A rate that would end the problem. Missing or 0: only a block would. */
+  readonly rate?: number;
+  /** What to change in the client, as "make it …". */
+  readonly fix?: string | undefined;
+  /** The hosts whose lack of memory has lowered the quota. */
+  readonly crowdedHosts?: string;
+  readonly settings?: Capacities | undefined;
+  readonly apiServers?: readonly Client[];
+}
 
 /** The first remedy does what the first sentence says. */
-export type Step = readonly [text: string, remedies?: readonly RemedyKind[], runbook?: Runbook | undefined];
+export type Step = readonly [
+  text: string,
+  remedies?: readonly (RemedyKind | ClientRemedy)[],
+  runbook?: Runbook | undefined,
+];
 
 /** Evidence that makes the advice more specific. A missing field is unknown to the observer. */
 export interface Details {
@@ -29,6 +55,9 @@ export interface Details {
   /** The user is known, but lacks a permission. */
   readonly isDenied?: boolean;
   readonly refusal?: RefusalReason | undefined;
+  readonly demand?: Demand;
+  /** The name of the limit that refuses or delays requests. null: its name is unknown. */
+  readonly limit?: string | null;
   /** The operator who did it. */
   readonly who?: string | undefined;
 }

@@ -4,7 +4,13 @@
  */
 import { listed } from '../../contract/common/wording.ts';
 import { catalog, type CauseName } from './catalog.ts';
-import { type CauseDescription, type Details, nodeRemedies } from './description.ts';
+import {
+  type CauseDescription,
+  type ClientRemedy,
+  type Details,
+  nodeRemedies,
+  type RemedyKind,
+} from './description.ts';
 
 export interface Place {
   readonly name: string;
@@ -71,6 +77,8 @@ export function adviceOn({ name, nodes, details, isShared }: Diagnosis, members:
   return adviceAt(nodes, advise && ((places) => advise({ ...places, ...details })), members);
 }
 
+type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: string[] };
+
 /** Fills a step with the names of these nodes and their hosts. The remedies do not name the cluster. */
 export function adviceAt(nodes: readonly Place[], advise: CauseDescription['advice'], members = nodes) {
   const ports = distinct(nodes.flatMap(({ clientPort }) => clientPort?.toString() ?? []));
@@ -79,7 +87,8 @@ export function adviceAt(nodes: readonly Place[], advise: CauseDescription['advi
     hosts: listed(distinct(nodes.map(hostOf))) || 'the host',
     ports: ports.length > 0 ? `port ${listed(ports)}` : 'the client port',
   }) ?? [''];
-  const remedies = kinds.flatMap((kind): { kind: typeof kind; node?: string; host?: string; hosts?: string[] }[] => {
+  const remedies = kinds.flatMap((kind): (ClientRemedy | PlacedRemedy)[] => {
+    if (typeof kind !== 'string') return [kind];
     if (nodeRemedies.some((one) => one === kind))
       return nodes.map((node) => ({ kind, node: node.name, host: hostOf(node) }));
     return [kind === 'checkHosts' ? { kind, hosts: distinct(members.map(hostOf)) } : { kind }];

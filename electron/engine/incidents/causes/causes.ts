@@ -1,4 +1,5 @@
 /** Gathers the facts of a period from the hosts and from this console. */
+import { capacitiesSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { sayAuthor } from '../../../contract/authors.ts';
 import type { ExplainQuestion, Facts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
@@ -23,7 +24,7 @@ export async function gatherFacts(
   reading: Pick<RecordingsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
 ): Promise<Facts> {
   const { store, ledger, incidents, dates } = parts;
-  const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
+  const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs, settings = {} } = store.cluster(clusterId);
   const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
   const [recorded] = await Promise.all([
     readRecordings(parts, { ...wider, ...reading }),
@@ -47,6 +48,7 @@ export async function gatherFacts(
     keys: clusterKeysViewSchema.safeParse(dates.keysState(clusterId)).data,
     fromUnixMs,
     toUnixMs,
+    settings: capacitiesSchema.parse(settings),
     heartbeatMs,
     electionTimeoutMs,
     nodes,

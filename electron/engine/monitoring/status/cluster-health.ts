@@ -11,8 +11,6 @@ import type { ClusterStatus } from './cluster-status.ts';
 import { adviceFor } from './diagnoses.ts';
 import { alarmsOf, describeQuorum } from './node-words.ts';
 import { verdictOf } from './verdict.ts';
-import { adviceForHolders } from './holder-advice.ts';
-import { resources } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
 import { limitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 
 export function healthOf(status: ClusterStatus): ClusterView['health'] {
@@ -34,6 +32,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   for (const { client } of limitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
   const isFilling = findings.some(({ condition }) => conditions[condition].incident?.[0] === 'growth');
+  const holders = findings.filter(({ condition }) => condition === 'clientHoldsMuch');
   const busy = overloadIn(findings, status);
   return {
     level,
@@ -41,7 +40,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
-    ...remediesOf([{ remedies }, ...adviceForHolders(status, situation, resources)]),
+    ...remediesOf([{ remedies }, ...holders.map((one) => adviceFor(one, [], status))]),
     ...busy,
   };
 }

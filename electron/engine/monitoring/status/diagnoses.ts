@@ -28,9 +28,6 @@ import {
 import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
 import { holdingFaults } from './observed-cluster.ts';
 import { verdictOf } from './verdict.ts';
-import { adviceForHolders } from './holder-advice.ts';
-import type { Resource } from '../../../../cluster-node/shared/contract/clients/holdings.ts';
-import type { ClientFinding } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 
 /** A finding at a node, with what only the console knows of it. */
 interface AtNode {
@@ -43,13 +40,6 @@ interface AtNode {
   /** More specific than the catalog's advice, because of evidence that only a console has. */
   readonly advice: Advice | null;
 }
-
-/** The resources whose lack makes clients fail in these ways. */
-const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
-  overloaded: ['watches', 'leases', 'bufferedBytes'],
-  connectionLimit: ['connections'],
-  closed: ['connections'],
-};
 
 export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
   if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
@@ -182,15 +172,8 @@ function atCluster(finding: Finding, status: ClusterStatus): Diagnosis {
   const hasExpired = ({ sample }: MemberStatus) =>
     (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
   const members = status.members.filter(condition === 'certificatesExpired' ? hasExpired : isBlamed);
-  const holders = adviceForHolders(status, verdictOf(status).situation, (ofClients && SCARCE[ofClients.kind]) ?? []);
-  const next =
-    holders.length > 0
-      ? joined(holders)
-      : adviceFor(
-          ofClients && isInjected(ofClients, status) ? { condition: 'faultInjected' } : finding,
-          members,
-          status,
-        );
+  const isFault = ofClients && isInjected(ofClients, status);
+  const next = adviceFor(isFault ? { condition: 'faultInjected' } : finding, members, status);
   const isOutage = ofClients && verdictOf(status).situation.clients.state === 'stopped';
   return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }

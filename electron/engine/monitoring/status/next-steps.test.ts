@@ -82,8 +82,13 @@ it('has a node whose log differs saved before anything is replaced', () => {
 it('raises the quota only if there is one', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   const short = under({ kind: 'memoryShort' });
-  expect(stepsWith(short)).toEqual(['readRunbook quota-reached']);
-  expect(stepsWith(short, { cluster })).toEqual(['raiseQuota', 'applyPlan', 'readRunbook quota-reached']);
+  expect(stepsWith(short)).toEqual(['showClients', 'readRunbook quota-reached']);
+  expect(stepsWith(short, { cluster })).toEqual([
+    'raiseQuota',
+    'applyPlan',
+    'showClients',
+    'readRunbook quota-reached',
+  ]);
 });
 
 it('replaces certificates once they have expired', () => {

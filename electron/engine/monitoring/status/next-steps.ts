@@ -17,7 +17,7 @@ import { type Refusing, wayOut } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
 import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { waysBack } from './ways-back.ts';
-import { adviceForLeaseHolder } from './holder-advice.ts';
+import { signOfQuota } from '../../../../cluster-node/shared/judgement/client-conditions.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
@@ -115,16 +115,11 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
 
 /** The names are those of the member that the alarm is about. */
 const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: ClusterStatus) => Advice>>> = {
-  memoryShort: ({ cluster }, status) =>
-    adviceForLeaseHolder(status) ??
-    (status.cluster.settings?.quotaBytes === undefined
-      ? advice('Delete keys and compact the history, or add memory to the hosts.', runbook('quota-reached'))
-      : advice(
-          'Raise the quota and apply the plan, or delete keys and compact the history.',
-          { kind: 'raiseQuota', cluster },
-          { kind: 'applyPlan', cluster },
-          runbook('quota-reached'),
-        )),
+  // This must not use the verdict, which itself asks for next steps.
+  memoryShort: ({ cluster }, { evidence: nodes, cluster: { settings = {} } }) => {
+    const { text, remedies } = adviceOn({ ...signOfQuota({ nodes, settings }), nodes: [] });
+    return advice(text, ...inCluster(cluster, remedies));
+  },
   peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
   peerLog: mendDisk,
   logDiffers: saveAndReplace,

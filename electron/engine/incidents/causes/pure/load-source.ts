@@ -12,10 +12,13 @@ import {
   rankings,
   type Traffic,
 } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { adviceOnDemand } from '../../../../../cluster-node/shared/judgement/causes/client-advice.ts';
+import type { Demand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
+import { adviceAt } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
 import { trafficIn } from './culprits.ts';
-import type { NodeFacts } from './facts.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { endingAt, lengthOf } from './periods.ts';
 import { total } from './statistics.ts';
 
@@ -116,21 +119,25 @@ export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): 
   return hasWrongPassword ? `check its password, and ${fix}` : fix;
 }
 
-/** A tenth of the rate at which it was served. `fix` continues "Then". */
-export function adviceToLimit(source: Source | null, period: Period, fix: string): Advice {
-  if (source === null)
-    return advice(`The responsible client is unknown. Look for it in the client list. Then ${fix}.`, {
-      kind: 'showClients',
-    });
+/** Adds what the records know about the cluster and its clients. */
+export function adviceForDemand({ nodes, settings }: IndexedFacts, demand: Demand): Advice {
+  const holdings = nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
+  const apiServers = holdings.filter(({ isKubernetes }) => isKubernetes);
+  return adviceAt([], () => adviceOnDemand({ ...demand, settings, apiServers }));
+}
+
+/** A tenth of the rate at which it was served. */
+export function adviceToLimit(
+  facts: IndexedFacts,
+  source: Source | null,
+  { period, fix }: { period: Period; fix: Demand['fix'] },
+): Advice {
+  if (source === null) return adviceForDemand(facts, { resource: 'requests', fix });
   if (source.rows.some(isConsole))
     return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);
   // A few costly requests are ended only by a block.
   const rate =
     requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
-  return advice(
-    `${rate === 0 ? 'Block' : 'Limit'} ${source.name}. Then ${fix}.`,
-    { kind: 'limitClient', client: source.name, rate },
-    { kind: 'showClients' },
-  );
+  return adviceForDemand(facts, { resource: 'requests', client: source.name, rate, fix });
 }

@@ -32,9 +32,9 @@ import {
 import { rankings } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 
 /** Clients wait between their attempts. */
-const RETRY_MS = 10_000;
+export const RETRY_MS = 10_000;
 /** Fewer are a slip, such as a mistyped password. */
-const LEAST_REFUSALS = 3;
+export const LEAST_REFUSALS = 3;
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
 /** A client that transfers this much may overload a node with few requests. */
@@ -47,6 +47,8 @@ export type Refusal = ({ readonly call: CallOutcome } | { readonly handshake: Ha
   /** Follows "… was refused 70 times". */
   readonly why: string;
   readonly advice: Advice;
+  /** Counts only some of the refusals with this outcome. */
+  readonly countIn?: (sample: Sample) => number;
   /** If the refused client floods the nodes, it should be limited, and then this should be done. */
   readonly fix?: string;
   /** It also happens on a good day, so it counts only if one client meets it for some time. */
@@ -57,6 +59,7 @@ export type Refusal = ({ readonly call: CallOutcome } | { readonly handshake: Ha
 export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
   const isCall = 'call' in refusal;
   const countIn = (sample: Sample) =>
+    refusal.countIn?.(sample) ??
     sample[isCall ? (`${refusal.call}Calls` as const) : (`${refusal.handshake}Handshakes` as const)];
   const counted = isCall ? callOutcomes[refusal.call].text : handshakeRefusals[refusal.handshake].text;
   const refusing = facts.nodes.flatMap(({ samples }) => samples.filter(countIn));
@@ -105,7 +108,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
                 ? { text: 'No client was served', weight: weights.allClients }
                 : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
               advice: joined([
-                flooder && fix ? adviceToLimit(flooder, episode, fix) : refusal.advice,
+                flooder && fix ? adviceToLimit(facts, flooder, { period: episode, fix }) : refusal.advice,
                 advice('See the client list for the errors.', { kind: 'showClients' }),
               ]),
             }),

@@ -21,7 +21,7 @@ test.each([0, 1])('two clients that leak each get a step, at %i refusals per sec
   }));
   const lists = { clients: [], methods: [], prefixes: [], slowest: [], largest: [], holdings };
   node(2).traffic = [{ atUnixMs: at(30), spanMs: 10_000, ...lists }];
-  expect(steps()).toMatch(/Block leaks-watches.*\nBlock leaks-leases/);
+  expect(steps()).toMatch(/block leaks-watches.*\n.*raise the quota.*block leaks-leases/);
   expect(explain(facts).effect !== null).toBe(overloadedCalls > 0);
 });
 

@@ -357,3 +357,23 @@ test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcom
   expect(step).toContain('reuse its token');
   expect(step?.includes('password')).toBe(outcome !== 'ok');
 });
+
+test('a Kubernetes API server is sent to its own priority and fairness, and is not limited', () => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('leaky', 'KV/Txn', { calls: { overloaded: 900 } })], holds({ isKubernetes: true }));
+  expect(explain(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');
+  expect(advised()).toEqual([]);
+});
+
+test.each([
+  [{ tooLargeCalls: 2 }, { setting: 'maxRequestBytes' }],
+  [
+    { rejectedCalls: 2, oversizedTransactions: 2 },
+    { setting: 'maxTxnOps', value: 1024 },
+  ],
+  [{ overLimitHandshakes: 2 }, { setting: 'maxConnections', value: 4096 }],
+  [{ delayedCalls: 2 }, { kind: 'showStatus' }],
+])('the first remedy for %o is %o', (figures, remedy) => {
+  suffer([2], figures);
+  expect(explain({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([remedy]);
+});

@@ -4,11 +4,11 @@ import {
   formatHeld,
   type Resource,
 } from '../../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { backlogTestFor } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
 import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
+import { adviceForDemand } from '../load-source.ts';
 import { during, episodesOf, overlap, periodOf } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { times } from '../words.ts';
@@ -53,7 +53,7 @@ export const clientHoarding: Cause = {
                 `${formatHeld(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
               ),
             ],
-            advice: adviceForHolder(excess),
+            advice: adviceForDemand(facts, excess),
           }));
       }),
     );

@@ -5,6 +5,7 @@ import { adviceOn } from '../../../../../../cluster-node/shared/judgement/causes
 import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
+import { adviceForDemand } from '../load-source.ts';
 import { during, endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
 import { cannotConnect, type Probe, probesOf, sinceFirstFailure } from '../refusals.ts';
 import { namesOf } from '../words.ts';
@@ -15,22 +16,16 @@ const STALE_MS = 4000;
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
 const openPort = (nodes: readonly NodeFacts[]) => adviceOn({ name: 'clientPortBlocked', nodes });
 
-const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend?: (host: string) => Advice]>>> = {
+const ways: Readonly<
+  Partial<Record<PathState, readonly [text: string, mend?: (host: string, facts: IndexedFacts) => Advice]>>
+> = {
   dropped: ['got no reply, which suggests a firewall'],
   rejected: ['were rejected, which suggests a firewall'],
   unresolved: [
     'failed, because the host name did not resolve',
     (host) => advice(`Fix name resolution for ${host} in DNS or in /etc/hosts.`, runbook),
   ],
-  closed: [
-    'were closed immediately',
-    () =>
-      advice(
-        "Block the client that holds too many connections. If the connections are needed, raise the cluster's max-connections setting and apply the plan.",
-        { kind: 'showClients' },
-        runbook,
-      ),
-  ],
+  closed: ['were closed immediately', (_, facts) => adviceForDemand(facts, { resource: 'connections' })],
   unanswered: [
     'were established, but no request arrived',
     (host) =>
@@ -107,7 +102,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
       evidence: probers.map((by) =>
         inJournal(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
       ),
-      advice: mend?.(node.hostName) ?? openPort([node]),
+      advice: mend?.(node.hostName, facts) ?? openPort([node]),
     };
   });
 }
@@ -135,7 +130,8 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
       harm: cannotConnect(false),
       evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
       advice:
-        mend?.(namesOf(parts.map(({ node }) => ({ name: node.hostName })))) ?? openPort(parts.map(({ node }) => node)),
+        mend?.(namesOf(parts.map(({ node }) => ({ name: node.hostName }))), facts) ??
+        openPort(parts.map(({ node }) => node)),
       symptomOf: ['linkCut', 'linkSlow', 'paused'],
     };
   });

@@ -8,7 +8,6 @@ import {
 import { bytesOf, rankings, type Traffic } from '../../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes } from '../../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../../contract/period.ts';
-import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
 import { counted } from '../../../../state/failures/pure/wording.ts';
 import { backlogTestFor, isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
@@ -29,6 +28,7 @@ import { type Figure, highest, limitOver, lowest, median, total, usual } from '.
 import { duration } from '../words.ts';
 import {
   admittedCalls,
+  adviceForDemand,
   adviceToLimit,
   fixForMethod,
   mainSource,
@@ -185,6 +185,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
+  const reader = worst ? sourceOfClient(worst.client, traffic) : null;
   const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
   const example = worst && {
     ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
@@ -200,7 +201,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
           remark: caller && `mainly ${caller}`,
-          advice: adviceToLimit(worst ? sourceOfClient(worst.client, traffic) : null, period, PAGINATE),
+          advice: adviceToLimit(facts, reader, { period, fix: PAGINATE }),
         }),
     evidence: [
       ...(example && !isByCount && !isMostlyEvents(traffic)
@@ -228,14 +229,15 @@ function isMostlyEvents({ methods }: Traffic): boolean {
 
 /** Events are attributed to the writer, unless a client multiplies them with its watches or replays the history. */
 function blame(
-  { nodes }: IndexedFacts,
+  facts: IndexedFacts,
   period: Period,
   { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
 ): Pick<Found, 'remark' | 'advice'> {
+  const { nodes } = facts;
   const ranking = isByCount ? admittedCalls : rankings.bytes;
   const naming = (source: Source | null, step: string, by = ranking) => ({
     remark: mostly(source?.name ?? null, traffic, by),
-    advice: adviceToLimit(source, period, step),
+    advice: adviceToLimit(facts, source, { period, fix: step }),
   });
   const main = sourceOfRise(nodes, period, ranking);
   if (!isMostlyEvents(traffic)) return naming(main, fix);
@@ -246,7 +248,7 @@ function blame(
   const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
   if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {
     const excess = { client: main.name, resource: 'watches', amount } as const;
-    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForHolder(excess) };
+    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForDemand(facts, excess) };
   }
   if (isByCount) return naming(main, SEND_LESS);
   if (main && copies > Math.max(1, amount)) {

@@ -51,5 +51,5 @@ test("the advice for costly reads ignores another client's snapshot", () => {
   node(2).traffic = [
     { atUnixMs: at(30), spanMs: 10_000, clients: rows, methods: rows, prefixes: [], slowest, largest: [] },
   ];
-  expect(load()?.nextStep).toContain('lister at 10.0.0.7. Then make it paginate its reads');
+  expect(load()?.nextStep).toContain('lister at 10.0.0.7, make it paginate its reads');
 });

@@ -1,6 +1,5 @@
 /** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
 
-import { advice, joined } from '../../../../state/failures/pure/advice.ts';
 import { asSentence } from '../../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
@@ -12,8 +11,7 @@ import { excessesIn, formatHeld } from '../../../../../../cluster-node/shared/co
 import { clientKey, isConsole } from '../../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { FULL_QUOTA_RATIO } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Period } from '../../../../../contract/period.ts';
-import { adviceForHolder } from '../../../../monitoring/status/holder-advice.ts';
-import { mainSource, withUnlisted } from '../load-source.ts';
+import { adviceForDemand, mainSource, withUnlisted } from '../load-source.ts';
 import { highest, total } from '../statistics.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before. */
@@ -26,8 +24,6 @@ const LEASE_BYTES = 500;
 /** A host whose free memory sets the quota has at least this share of its memory in use. */
 const CROWDED_RATIO = 0.6;
 const WRITES = new Set(['KV/Put', 'KV/Txn']);
-
-const runbook = { kind: 'readRunbook', runbook: 'quota-reached' } as const;
 
 export const quotaReached: Cause = {
   explainsNothing: true,
@@ -104,9 +100,7 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
   return {
     text: `${formatHeld({ resource: 'leases', amount })}${ratio < 0.5 ? ' and the keys' : ''}`,
     remark: holder && `${holder.client} held ${formatHeld(holder)}`,
-    advice: holder
-      ? joined([adviceForHolder(holder), advice('If the leases are needed, raise the quota.', runbook)])
-      : advice('Revoke the leases that are not needed, or raise the quota.', { kind: 'showClients' }, runbook),
+    advice: adviceForDemand(facts, holder ?? { resource: 'leases' }),
   };
 }
 
@@ -136,11 +130,8 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const writtenBytes = total(source?.rows ?? [], received) - otherBytes;
   const text = 'the keys and their history';
   const crowded = facts.nodes.filter((node) => lostQuota(node, period)).map(({ hostName }) => ({ name: hostName }));
-  const makeRoom =
-    crowded.length > 0
-      ? `free or add memory on ${namesOf(crowded)}`
-      : 'raise the quota if the hosts have enough memory';
-  const free = advice(`Delete unneeded keys and compact the history, or ${makeRoom}.`, runbook);
+  const demand = { resource: 'keys', ...(crowded.length > 0 && { crowdedHosts: namesOf(crowded) }) } as const;
+  const free = adviceForDemand(facts, demand);
   if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
   const keys = new Set(source.rows.map(clientKey));
   const earlier = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms)));
@@ -153,14 +144,9 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const wroteMost = writtenBytes > sizeIn(facts, period) / 2;
   if (!wroteMost && (isSteady || facts.nodes.some((node) => fittedEarlierQuota(node, period))))
     return { text, advice: free };
-  const block = advice(`Block ${source.name} if it keeps writing.`, {
-    kind: 'limitClient',
-    client: source.name,
-    rate: 0,
-  });
   return {
     text,
     remark: `the preceding writes were ${mostly(source.name, traffic, received)}`,
-    advice: source.rows.some(isConsole) ? free : joined([block, free]),
+    advice: source.rows.some(isConsole) ? free : adviceForDemand(facts, { ...demand, client: source.name }),
   };
 }

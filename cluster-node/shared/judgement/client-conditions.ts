@@ -1,0 +1,75 @@
+/** The conditions and signs of clients that ask for more than a setting or a limit allows. */
+import { describeLimitEffect } from '../contract/clients/client-limits.ts';
+import type { ClientFinding } from '../contract/clients/client-service.ts';
+import { excessesIn, formatHeld, type Resource, sumHoldings } from '../contract/clients/holdings.ts';
+import { selectsApiServer } from '../contract/clients/kubernetes.ts';
+import { apiServersIn, limitsIn } from '../contract/clients/serving.ts';
+import { listed } from '../contract/common/wording.ts';
+import type { CauseName } from './causes/catalog.ts';
+import type { Demand } from './causes/description.ts';
+import { type Condition, type Occurrence, quoted, type Situation } from './condition.ts';
+import { largeHoldersIn } from './large-holders.ts';
+
+type Known = Pick<Situation, 'nodes' | 'settings'>;
+
+/** The resources whose lack makes clients fail like this. */
+const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
+  overloaded: ['watches', 'leases', 'bufferedBytes'],
+  connectionLimit: ['connections'],
+  closed: ['connections'],
+};
+
+export const demandConditions = {
+  clientHoldsMuch: {
+    rule: (now) =>
+      largeHoldersIn(now).map((excess) => {
+        const whole = excess.resource === 'leases' ? 'the quota' : "a node's capacity";
+        const sign = signOf('clientHoarding', excess, now);
+        return { ...quoted(`${excess.client} holds ${formatHeld(excess)}, a large part of ${whole}.`), sign };
+      }),
+    health: 'note',
+    says: ['has a client that holds too many resources', 'had a client that held too many resources'],
+  },
+  limitFailsRequests: {
+    rule: (now) => limitsAt(now, { isHarmful: true }),
+    health: 'warn',
+    says: ['has a limit that makes requests fail', 'had a limit that made requests fail'],
+    diagnosis: ['clientsFail', 'warn'],
+  },
+  clientLimited: {
+    rule: (now) => limitsAt(now, { isHarmful: false }),
+    health: 'note',
+    says: ['limits a client', 'limited a client'],
+  },
+} as const satisfies Record<string, Condition>;
+
+/** A block is meant to make requests fail, but hardly those of a whole Kubernetes cluster. */
+function limitsAt({ nodes }: Situation, { isHarmful }: { readonly isHarmful: boolean }): Occurrence[] {
+  const reports = nodes.map(({ report }) => report?.serving);
+  const older = nodes.filter(({ report }) => report?.serving && !report.serving.limits).map(({ name }) => name);
+  const gap = older.length === 0 ? '' : ` It is not enforced on ${listed(older)} until you upgrade the cluster.`;
+  return limitsIn(reports).flatMap((limit) => {
+    const harms = Boolean(limit.failed) && (limit.rate > 0 || selectsApiServer(limit.client, apiServersIn(reports)));
+    const sign = harms ? ({ name: 'requestRefused', details: { limit: limit.client } } as const) : undefined;
+    return harms === isHarmful ? { ...quoted(describeLimitEffect(limit) + gap), sign } : [];
+  });
+}
+
+export function signOfRefusal({ kind }: ClientFinding, now: Situation): Occurrence['sign'] {
+  if (kind === 'unauthenticated' || kind === 'denied')
+    return { name: 'clientsUnauthorized', details: { isDenied: kind === 'denied' } };
+  const holder = largeHoldersIn(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
+  if (holder) return signOf('clientHoarding', holder, now);
+  if (kind === 'tooLarge') return signOf('requestRefused', { resource: 'requestSize' }, now);
+  return kind === 'connectionLimit' ? signOf('requestRefused', { resource: 'connections' }, now) : undefined;
+}
+
+export function signOfQuota(now: Known) {
+  const holders = excessesIn(sumHoldings(now.nodes.flatMap(({ report }) => report?.serving?.largeHolders ?? [])));
+  return signOf('quotaReached', holders.find(({ resource }) => resource === 'leases') ?? { resource: 'keys' }, now);
+}
+
+function signOf(name: CauseName, demand: Demand, { nodes, settings }: Known) {
+  const apiServers = apiServersIn(nodes.map(({ report }) => report?.serving));
+  return { name, details: { demand: { ...demand, settings, apiServers } } };
+}

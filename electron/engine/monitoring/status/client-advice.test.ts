@@ -1,0 +1,71 @@
+import { expect, it } from 'vitest';
+import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
+import { textOf } from '../../state/failures/pure/advice.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { healthOf } from './cluster-health.ts';
+import { diagnosesOf } from './diagnoses.ts';
+import { nextStepsOf } from './next-steps.ts';
+import { observedExample } from './observed-example.ts';
+import { verdictOf } from './verdict.ts';
+
+const shop = { address: '10.0.0.7', certificate: 'shop', user: null };
+const held = { connections: 1, watches: 9e4, leases: 0, bufferedBytes: 9e7 };
+
+it.each([
+  ['bufferedBytes', [], 1],
+  ['bufferedBytes', [3], 1],
+  ['bufferedBytes', [1], 0],
+  ['bufferedBytes', [2, 3], 0],
+  ['watches', [1], 1],
+] as const)('for %s at node 1 while the disks %j are slow, %i clients are blamed', (resource, slow, count) => {
+  const serving = { ...earlierReport(false, 1), largeHolders: [{ ...shop, ...held, excessive: [resource] }] };
+  const disks = Object.fromEntries(slow.map((slot) => [slot, { slowSyncMs: 900 }]));
+  const change = { ...disks, 1: { ...disks[1], sample: { serving } } };
+  const status = clusterStatusOf(observedExample({ voters: 3, change }));
+  expect((healthOf(status).remedies ?? []).filter(({ kind }) => kind === 'limitClient')).toHaveLength(count);
+});
+
+it('advises on a full quota while a learner waits for a quorum', () => {
+  const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
+  const sample = {
+    serving: { ...earlierReport(false, 1), largeHolders },
+    activeAlarms: [{ kind: 'memoryShort' as const, text: 'the quota is full' }],
+    configuration: { configId: 2, voters: [1, 2], learners: [3] },
+    quorumConnected: false,
+  };
+  const down = { sample: false, service: { state: 'stopped' } } as const;
+  const status = clusterStatusOf(observedExample({ voters: 3, change: { 1: { sample }, 2: down, 3: down } }));
+  expect(verdictOf(status).situation.quorum.hasQuorum).toBe(false);
+  expect(nextStepsOf(status).map(textOf)).toContainEqual(
+    expect.stringMatching(/add memory.* block shop.* revoke its leases/),
+  );
+});
+
+const full = { refusal: { reason: 'connectionLimit', forMs: 20_000, wasServed: true } } as const;
+const connected = (connectionsInUse?: number) => ({
+  ...full,
+  largeHolders: [{ ...shop, ...held, connections: 121, connectionsInUse, excessive: ['connections' as const] }],
+});
+const failing = (rate: number) => ({ limits: [{ client: 'shop', rate, remainingMs: 1000, failed: 3 }] });
+
+it.each<[string, Partial<ServingReport>, number, string]>([
+  ['connections in use', connected(121), 128, 'raiseSetting 2048, applyPlan, limitClient'],
+  ['connections of unknown use', connected(), 5000, 'raiseSetting 10000, applyPlan, limitClient'],
+  ['leaked connections', connected(1), 128, 'limitClient, raiseSetting 2048, applyPlan'],
+  ['connections at the highest setting', connected(121), 60_000, 'limitClient'],
+  ['connections of many clients', full, 128, 'raiseSetting 2048, applyPlan'],
+  ['connections of an API server', { ...connected(1), apiServers: [shop] }, 128, 'raiseSetting 2048, applyPlan'],
+  ['large requests', { lockedOut: [{ client: 'shop', failure: 'tooLarge' }] }, 128, 'raiseSetting 10485760, applyPlan'],
+  ['a limit that fails requests', failing(5), 128, 'unlimitClient'],
+  ['a block', failing(0), 128, ''],
+  ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
+])('advises on %s', (_, report, maxConnections, steps) => {
+  const serving = { ...earlierReport(false, 1), ...report };
+  const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
+  const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
+  const changes = diagnosesOf(status)
+    .flatMap(({ remedies = [] }) => remedies)
+    .filter(({ kind }) => kind !== 'showClients' && kind !== 'readRunbook');
+  expect(changes.map(({ kind, value = '' }) => `${kind} ${value}`.trim()).join(', ')).toBe(steps);
+});
