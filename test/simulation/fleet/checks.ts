@@ -42,6 +42,7 @@ export class Checks {
   /** Since then, nothing has kept clients from writing. */
   #ableSinceMs = 0;
   #withQuorum = new Set<string>();
+  #quorumSinceMs = 0;
   #seen: { readonly running: readonly NodeProcess[]; readonly atMs: number } = { running: [], atMs: 0 };
   /** Ids of the clusters whose destruction was accepted. */
   readonly #destroyed = new Set<string>();
@@ -133,7 +134,12 @@ export class Checks {
     const newest = this.#newest;
     const isExcused = hasCrashed || this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
-    if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
+    if (!before.has(newest)) this.#quorumSinceMs = nowMs;
+    // A node started while the stop of another was on its way, and no client saw the earlier outage end.
+    const isSameOutage =
+      nowMs < this.#quorumSinceMs + LOOK_EVERY_MS &&
+      (this.#world.clients.acknowledged.at(-1)?.atMs ?? 0) < this.#quorumSinceMs;
+    if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused && !isSameOutage)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
     const { isWhole, hasLostDisk, hasOutgrownQuota, clients } = this.#world;
     if (!hasOutgrownQuota && this.#seen.running.some(({ parts }) => parts.memory.isShort))
