@@ -124,6 +124,41 @@ export const findingSchema = consideredSchema.extend({
 });
 export type Finding = z.infer<typeof findingSchema>;
 
+const measure = z.number().nullable();
+
+/** A recorded signal that left its baseline for a period. It is evidence, and names no cause. */
+const changeSchema = z.object({
+  ...period,
+  /** An identifier, such as "tcpRetransmits"; `label` is for people. */
+  signal: z.string(),
+  label: z.string(),
+  /** `waiting`: the average number that waited. */
+  unit: z.enum(['ms', 'ratio', 'count', 'waiting', 'perSecond', 'bytes', 'bytesPerSecond']).catch('count'),
+  /** The name of the node on which it moved most. */
+  node: z.string(),
+  /** The client that accounts for most of it, if that is known. */
+  client: z.string().nullable(),
+  before: z.number(),
+  during: z.number(),
+  /** The median of the other nodes in the same period. */
+  others: measure,
+  /** Equal steps, oldest first. */
+  chart: z.object({ ...period, values: z.array(measure), others: z.array(measure) }),
+});
+export type Change = z.infer<typeof changeSchema>;
+
+/** Lower bounds, because nodes record only the most affected clients. null: nodes of earlier releases do not count it. */
+const clientExperienceSchema = z.object({
+  client: z.string(),
+  failed: measure,
+  rejected: measure,
+  abandoned: measure,
+  failedComparisons: measure,
+  busyLocks: measure,
+  lockWaitSeconds: measure,
+});
+export type ClientExperience = z.infer<typeof clientExperienceSchema>;
+
 /** An explanation in the shape of a post-mortem. */
 const reportSchema = z.object({
   /** At most twelve words. */
@@ -138,6 +173,11 @@ const reportSchema = z.object({
   ),
   /** The series of the charts that prove it. */
   series: z.array(z.string()),
+  // Reports of earlier releases lack the following fields.
+  /** The strongest first. */
+  changes: z.array(changeSchema).optional(),
+  /** The most affected first, over the whole period. */
+  clients: z.array(clientExperienceSchema).optional(),
 });
 export type Report = z.infer<typeof reportSchema>;
 

@@ -1,6 +1,6 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
-import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Explanation, Finding, Report } from './causes.ts';
+import { formatBytes, formatDuration, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { Change, ClientExperience, Explanation, Finding, Report } from './causes.ts';
 import { durationQualifier, type Symptom } from './incidents.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
@@ -35,11 +35,13 @@ export function findingsIn({
   causes,
   effect,
   toUnixMs,
+  verdict,
 }: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
   const reasons = causes.filter(({ explains }) => explains !== false);
   const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
   const unresolved = others.filter(
     (one) =>
+      verdict !== 'quiet' &&
       one.toUnixMs >= toUnixMs - UNRESOLVED_MS &&
       (one.nodeIds.length > 0
         ? reasons.some(({ cause }) => cause === one.cause)
@@ -60,6 +62,62 @@ export function durationInWords(symptom: Symptom, nowUnixMs: number): string {
   const { beganAtUnixMs, endedAtUnixMs } = symptom;
   const length = formatDuration(Math.max(1, Math.round(((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs) / 1000)) * 1000);
   return endedAtUnixMs === null ? `open for ${length}` : `${durationQualifier(symptom)}${length}`;
+}
+
+const amount = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
+const unitFormats: Readonly<Record<Change['unit'], (value: number) => string>> = {
+  ms: formatDuration,
+  ratio: formatPercent,
+  count: amount,
+  waiting: amount,
+  perSecond: (value) => `${amount(value)}/s`,
+  bytes: formatBytes,
+  bytesPerSecond: (value) => `${formatBytes(value)}/s`,
+};
+
+/** "from 0/s to 12/s (other nodes: 0.1/s)". */
+export function movementOf({ unit, before, during, others, client }: Change): string {
+  const say = unitFormats[unit];
+  const notes = [others !== null && `other nodes: ${say(others)}`, client && `mostly ${client}`].filter(Boolean);
+  return `from ${say(before)} to ${say(during)}${notes.length > 0 ? ` (${notes.join('; ')})` : ''}`;
+}
+
+const BARS = '▁▂▃▄▅▆▇█';
+const BAR_COUNT = 12;
+export const NO_CHANGE = 'No recorded signal moved far from its baseline.';
+
+/** One line for each change, which starts with its chart. A dot is a gap in the record. */
+export function changeLines({ changes }: Report): string[] {
+  if (changes?.length === 0) return [NO_CHANGE];
+  return (changes ?? []).map((change) => {
+    const { values } = change.chart;
+    const step = values.length / BAR_COUNT;
+    const high = Math.max(...values.map((value) => value ?? 0)) || 1;
+    const bars = Array.from({ length: BAR_COUNT }, (_, at) => {
+      const known = values.slice(Math.floor(at * step), Math.ceil((at + 1) * step)).filter((value) => value !== null);
+      const extreme = change.during > change.before ? Math.max(...known) : Math.min(...known);
+      return BARS[Math.round((extreme / high) * (BARS.length - 1))] ?? '·';
+    });
+    return `${bars.join('')} ${change.label} on ${change.node}: ${movementOf(change)}`;
+  });
+}
+
+export const experienceColumns: Readonly<Record<string, (row: ClientExperience) => number | null>> = {
+  Failed: (row) => row.failed,
+  Rejected: (row) => row.rejected,
+  Abandoned: (row) => row.abandoned,
+  'Failed comparisons': (row) => row.failedComparisons,
+  'Attempts at a held lock': (row) => row.busyLocks,
+  'Seconds waiting for locks': (row) => row.lockWaitSeconds,
+};
+
+export function clientLines({ clients = [] }: Report): string[] {
+  return clients.map((row) => {
+    const counts = Object.entries(experienceColumns).flatMap(([title, read]) =>
+      read(row) ? `${title.toLowerCase()} ${amount(read(row) ?? 0)}` : [],
+    );
+    return `${row.client}: ${counts.join(', ')}`;
+  });
 }
 
 /** Mentions, addresses, domain names, references to issues and commits, and emoji codes. */
@@ -93,10 +151,12 @@ export function markdownOf(
   ];
   const sections = {
     Effect: figures.map(({ label, value, note }) => item(`${label}: ${value}${note && ` (${note})`}`)),
+    Clients: clientLines(reportIn(explanation)).map((text) => item(text)),
     Timeline: timeline.map(({ atUnixMs, text }) => item(`${formatZonedTime(atUnixMs, timeZone)} ${text}`)),
     Cause: reasons.flatMap(proven),
     'What the fault did': consequences.flatMap(proven),
     'What to do': todo.map(({ nextStep }) => item(nextStep)),
+    'What changed': changeLines(reportIn(explanation)).map((text) => item(text)),
     'Also in this period': others.map(({ text }) => item(text)),
     'Not known': explanation.notKnown.map((text) => item(text)),
   };

@@ -2,7 +2,7 @@
 import type { Explanation, Report } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { durationInWords, markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { durationInWords, experienceColumns, markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
@@ -10,9 +10,11 @@ import { cn } from '../../ui/class-names.ts';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
+import { Table } from '../../ui/table.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
 import { holdMoment } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
+import { ChangesCard } from './changes-card.tsx';
 
 /** `timeZone`: that of the times in the explanation's sentences. */
 export function PostMortem(props: {
@@ -30,7 +32,7 @@ export function PostMortem(props: {
   if (failure !== null) return <FailureNote failure={failure} />;
   if (explanation === null)
     return <Busy className="surface h-80 justify-center">Reading the nodes' flight records…</Busy>;
-  const { title, figures, timeline } = reportIn(explanation);
+  const { title, figures, timeline, changes, clients = [] } = reportIn(explanation);
   return (
     <>
       <div className="flex items-center justify-between gap-3">
@@ -60,6 +62,17 @@ export function PostMortem(props: {
         <Timeline lines={timeline} />
         <CauseCard explanation={explanation} isOfBundle={isOfBundle} />
       </div>
+      {changes && <ChangesCard changes={changes} />}
+      {clients.length > 0 && (
+        <Card title="Clients" aside="requests over the whole period" testId="client-experience">
+          <Table
+            rows={clients}
+            columns={{ Client: ({ client }) => client, ...experienceColumns }}
+            classes={{ Client: 'name [overflow-wrap:anywhere]' }}
+            figures={Object.keys(experienceColumns)}
+          />
+        </Card>
+      )}
     </>
   );
 }

@@ -1,7 +1,7 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
 import type { Explanation, Finding, Report } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
-import { findingsIn, reportIn } from '../../contract/post-mortem.ts';
+import { changeLines, clientLines, findingsIn, reportIn } from '../../contract/post-mortem.ts';
 import { formatZonedTime } from '../../contract/times.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type Lines, paragraphs } from '../lines.ts';
@@ -24,10 +24,13 @@ export function summaryOf(
   const { figures, timeline } = reportIn(explanation);
   const { reasons, others, todo } = findingsIn(explanation);
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
+  const [changes, clients] = [changeLines(reportIn(explanation)), clientLines(reportIn(explanation))];
   const shown = {
     Effect: [] as string[],
+    Clients: [] as string[],
     Causes: causes.slice(0, 1),
     'What to do': steps[0] ?? [],
+    'What changed': [] as string[],
     'Also in this period': [] as string[],
     Timeline: [] as string[],
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
@@ -48,13 +51,17 @@ export function summaryOf(
   add('Effect', figures.slice(0, 2).map(figureLine));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
+  add('What changed', changes.slice(0, 1));
   for (const cause of causes) add('Causes', [cause]);
   // A mass deletion is only in the timeline.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
+  add('Clients', clients.slice(0, 1));
+  for (const change of changes.slice(0, 3)) add('What changed', [change]);
   add('Not known', notKnown.slice(0, 1));
   for (const other of others.slice(0, 2)) add('Also in this period', [headOf(other)]);
   for (const step of steps) add('What to do', step);
   for (const figure of figures) add('Effect', [figureLine(figure)]);
+  for (const client of clients) add('Clients', [client]);
   for (const text of notKnown) add('Not known', [text]);
   return lines();
 }
@@ -76,10 +83,12 @@ export function detailsOf(explanation: Explanation): Lines {
     headlineOf(explanation),
     ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
     ...section('Effect', figures.map(figureLine)),
+    ...section('Clients', clientLines(reportIn(explanation))),
     ...section('Timeline', timeline.map(timelineLine)),
     ...section('Causes', reasons.flatMap(causeLines)),
     ...section('What the fault did', consequences.flatMap(causeLines)),
     ...section('What to do', todo.flatMap(todoLines)),
+    ...section('What changed', changeLines(reportIn(explanation))),
     ...section(
       'Also in this period',
       others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),

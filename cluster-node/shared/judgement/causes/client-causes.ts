@@ -17,6 +17,13 @@ export const clientCauses = {
   },
   historyCompacted: { title: 'History compacted too early', brief: () => 'history compacted too early' },
   leasesRevoked: { title: 'Leases revoked by another client', brief: () => 'leases revoked by another client' },
+  clientNetwork: { title: 'Client connections unreliable', brief: () => 'faulty network to clients' },
+  keyContended: { title: 'Conflicting updates', brief: () => 'conflicting updates of a key' },
+  keysDeleted: { title: 'Keys deleted or expired', brief: () => 'keys deleted or expired' },
+  leasesExpired: { title: 'Leases renewed too late', brief: () => 'leases renewed too late' },
+  slowWatcher: { title: 'Watch read too slowly', brief: () => 'a client read too slowly' },
+  requestsAbandoned: { title: 'Client timeout too short', brief: () => 'a client gave up early' },
+  lockContended: { title: 'Lock contended', brief: () => 'too many waiters' },
   lockHeld: { title: 'Lock not released', brief: () => 'a client kept a lock' },
   alarmActivated: {
     title: 'Alarm activated by a client',

@@ -6,7 +6,7 @@ import type { Facts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Imitation, speedSchema } from '../../../contract/what-if.ts';
 import { type Named, weights } from '../../incidents/causes/pure/cause.ts';
-import { effectOf } from '../../incidents/causes/pure/effect.ts';
+import { effectsOf } from '../../incidents/causes/pure/effect.ts';
 import { explain, findAll, withSymptomsFolded } from '../../incidents/causes/pure/explain.ts';
 import { type IndexedFacts, indexFacts } from '../../incidents/causes/pure/facts.ts';
 import { lengthOf, overlap, widened } from '../../incidents/causes/pure/periods.ts';
@@ -45,7 +45,7 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
     typeof way !== 'string' || isCovered(found) ? [] : { found, why: way },
   );
   const leader = faults[0] ? leaderAt(facts, faults[0].fromUnixMs) : null;
-  const effect = effectOf(facts, []);
+  const [effect] = effectsOf(facts, []);
   const imitation = {
     name,
     sentence: explain(given, timeZone).sentence,

@@ -12,7 +12,7 @@ import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { periodOf } from './periods.ts';
 
 /** How much a second of an effect counts when the worst one of a period is chosen. */
-export const weights = { stopped: 100, allClients: 20, oneNode: 10, slow: 1, oneClient: 0.5 } as const;
+export const weights = { stopped: 100, allClients: 20, oneNode: 10, someClients: 2, slow: 1, oneClient: 0.5 } as const;
 
 /** A direction in which nothing arrived, between member slots. */
 export type Silence = Link & Period;

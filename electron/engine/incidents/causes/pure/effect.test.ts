@@ -1,7 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { type Effect, effectInWords, withImpact } from './effect.ts';
 import { explain } from './explain.ts';
-import { indexFacts } from './facts.ts';
 import { calmDown, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
@@ -46,27 +44,22 @@ test('repeated interruptions of one node are counted, including those in which i
   expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20 (and once more, 14 s in total).');
 });
 
-test.each([
-  [50, '30 s'],
-  [24, '4 s'],
-])('timeouts after a short outage count while a node is starved, until second %i', (until, value) => {
+test.each([50, 24])('all timeouts after a short outage count, with a node starved until second %i', (until) => {
   for (const { samples } of facts.nodes)
     for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
   for (const sample of node(1).samples.slice(21, 51)) sample.timedOutCalls = 5;
   for (const sample of node(1).samples.slice(21, until + 1)) Object.assign(sample, { lateMs: 900, cpuWaitMs: 900 });
   const { report } = explain(facts);
   expect(report?.title).toBe('Writes stopped: node-1 starved of CPU');
-  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value });
+  expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '30 s' });
 });
 
-test('failures after slow commits are reported with their own duration', () => {
-  for (const sample of node(1).samples.slice(45, 52)) sample.failedWrites = 5;
-  const indexed = indexFacts(facts, 'UTC');
-  const fromUnixMs = (node(1).samples[44]?.atUnixMs ?? 0) - 60_000;
-  const slow = { fromUnixMs, toUnixMs: fromUnixMs + 60_000, text: 'Commits were slow', isHarm: false } as Effect;
-  const shown = withImpact(indexed, slow, [{ fromUnixMs, toUnixMs: fromUnixMs + 70_000 }]);
-  expect(effectInWords(indexed, shown)).toContain('some requests failed for 7 s from 14:02:44');
-  expect(shown.impact).toEqual({ fromUnixMs, toUnixMs: fromUnixMs + 67_000 });
+test('failures at another time are reported with their own duration', () => {
+  suffer([2], { hasQuorum: 0 });
+  for (const sample of node(1).samples.slice(36, 40)) sample.failedWrites = 5;
+  const timeline = explain(facts).report?.timeline.map(({ text }) => text);
+  expect(timeline).toContain('Some writes failed for 4 s.');
+  expect(timeline).not.toContain('The effect on clients ended.');
 });
 
 test('repeated outages keep their total beside longer timeouts', () => {

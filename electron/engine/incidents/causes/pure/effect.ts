@@ -5,6 +5,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import type { Evidence } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Found, type Named, nodeSeries, weights } from './cause.ts';
+import { failedCalls, lastingIn } from './experience.ts';
 import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample } from './facts.ts';
 import {
   contains,
@@ -27,10 +28,8 @@ const SHORTEST_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
-/** Fewer timeouts may be those of a client with a short deadline. */
-const MIN_TIMEOUTS = { count: 10, ms: 10_000 };
-/** While packets are lost, TCP backs off, so a node learns of timeouts in bursts up to this far apart. */
-const BACKOFF_MS = 30_000;
+/** A shorter effect does not hide one that lasts three times as long. */
+const HICCUP_MS = 5000;
 /** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
 const WEIGHED_MS = 60_000;
 
@@ -41,17 +40,14 @@ export interface Effect extends Evidence {
   readonly isHarm: boolean;
   /** Follows the time, if it happened more than once. */
   readonly again?: string;
-  /** The whole time in which clients were affected, if the effect is only the worst part of it. */
+  /** From the start of the first effect that adjoins this one to the end of the last, if that is much longer. */
   readonly impact?: Period;
-  /** The longest part of `impact` in which requests failed. */
-  readonly failing?: Period & Pick<Effect, 'again'>;
+  /** Requests succeeded, but late. */
+  readonly isSlowness?: true;
 }
 
-const timesOf = (facts: IndexedFacts, period: Period & Pick<Effect, 'again'>) =>
-  `${facts.when(period)}${period.again ? ` (${period.again})` : ''}`;
-
 export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
-  `${effect.text} ${timesOf(facts, effect)}${effect.failing ? `, and some requests failed ${timesOf(facts, effect.failing)}` : ''}`;
+  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
 
 /** Whether a cause that loses requests outlasted the recorded effect, so that the end of the effect is unknown. */
 export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =>
@@ -59,56 +55,36 @@ export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =
     ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
   );
 
-type CausePeriod = Period & Partial<Pick<Named, 'cause'>>;
-
-function timeoutsDuringLoss({ nodes }: IndexedFacts, causes: readonly CausePeriod[]): Period[] {
-  return causes
-    .filter(({ cause }) => cause?.losesRequests)
-    .flatMap((loss) =>
-      episodesOf(
-        nodes.flatMap(({ samples }) => during(samples, loss).filter(timedOut)),
-        BACKOFF_MS,
-      ),
-    )
-    .filter(({ parts }) => total(parts, timedOut) >= MIN_TIMEOUTS.count);
-}
-
-const timedOut = ({ timedOutCalls }: Sample) => timedOutCalls;
-
-/** Adds the failures that adjoin the effect while its causes last. A new leader, for example, does not help the clients of a starved node. */
-export function withImpact(facts: IndexedFacts, effect: Effect, causes: readonly CausePeriod[]): Effect {
-  if (effect.isHarm) return effect;
-  // Failures that continue after the period must not appear to end with it.
-  const recorded = { ...facts, samples: facts.nodes.flatMap(({ samples }) => samples) };
-  const failing = episodesOf([...failures(recorded), ...timeouts(recorded), ...timeoutsDuringLoss(facts, causes)]);
-  const attributable = whenAtLeast(2, [...failing, ...episodesOf(causes)]);
-  const whole = episodesOf([effect, ...attributable], PATIENCE_MS).find(({ parts }) => parts.includes(effect));
-  if (!whole || lengthOf(whole) - lengthOf(effect) <= 2 * PATIENCE_MS) return effect;
-  const failed = episodesOf(
-    whole.parts.filter((part) => part !== effect),
-    PATIENCE_MS,
-  );
-  const longest = failed.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
-  return { ...effect, impact: periodOf(whole), failing: { ...periodOf(longest), again: againOf(longest, failed) } };
-}
-
-/** The worst thing within the period, or within its focus. null: clients noticed nothing. */
-export function effectOf(
-  facts: IndexedFacts,
-  found: readonly Found[],
-  within: readonly Period[] = [facts],
-): Effect | null {
+/** Everything that clients noticed in the period, or in its focus, with the worst first. */
+export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: readonly Period[] = [facts]): Effect[] {
   const asked = facts.focus ?? facts;
   const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
       first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
     ),
   );
-  const score = (effect: Effect) => effect.weight * Math.min(WEIGHED_MS, Math.max(1, sharedMs(effect, asked)));
-  const [worst = null] = [...stops(facts), ...harms, ...failures(facts), ...timeouts(facts), ...slowness(facts, asked)]
-    .filter((effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)))
-    .sort((a, b) => score(b) - score(a) || lengthOf(b) - lengthOf(a));
-  return worst;
+  const all = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts)].filter(
+    (effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)),
+  );
+  const byText = Map.groupBy(all, ({ text }) => text);
+  const totals = new Map(
+    [...byText].map(([text, same]) => [text, total(episodesOf(same, 0), (one) => sharedMs(one, asked))]),
+  );
+  const isLasting = (one: Effect) =>
+    !one.isSlowness && !facts.isCut(endingAt(one.fromUnixMs, 0)) && sharedMs(one, asked) >= 3 * HICCUP_MS;
+  const lasting = facts.focus === null ? all.filter(isLasting) : [];
+  const score = (effect: Effect) => {
+    const ms = totals.get(effect.text) ?? 0;
+    // A short outage at the start is how the lasting problem began.
+    const isHiccup =
+      ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
+    return Math.min(effect.weight, isHiccup ? weights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
+  };
+  const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || sharedMs(b, asked) - sharedMs(a, asked));
+  if (worst === undefined) return [];
+  const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.isHarm)], PATIENCE_MS);
+  const impact = periodOf(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
+  return [lengthOf(impact) - lengthOf(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
 }
 
 const chart = ({ nodes }: IndexedFacts, metric: Parameters<typeof nodeSeries>[1]) =>
@@ -230,43 +206,41 @@ function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
 const failedWrites = (sample: Sample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
 
 function failures(facts: IndexedFacts): Effect[] {
-  return episodesOf(facts.samples.filter(failedWrites)).map((failing) => ({
-    ...periodOf(failing),
-    text: 'Some writes failed',
-    // A stop of the same length says more.
-    weight: weights.oneNode / 2,
-    isHarm: false,
-    link: chart(facts, 'writesPerSecond'),
-  }));
+  const link = chart(facts, 'failedCallsPerSecond');
+  const named = (text: string, weight: number, periods: readonly Period[]) =>
+    periods.map((period) => ({ ...periodOf(period), text, weight, isHarm: false, link }));
+  // A stop of the same length says more, and so does the harm of a cause.
+  return [
+    ...named('Some writes failed', weights.oneNode / 2, episodesOf(facts.samples.filter(failedWrites))),
+    ...named(
+      'Some requests timed out',
+      weights.oneClient,
+      lastingIn(facts, ({ timedOutCalls }) => timedOutCalls),
+    ),
+    ...named('Some requests got no result', weights.oneClient / 4, lastingIn(facts, failedCalls)),
+  ];
 }
 
-/** A request whose client has given up shows neither in the commit latency nor as a failed write. */
-export function timeouts(facts: IndexedFacts): Effect[] {
-  return episodesOf(facts.samples.filter(timedOut), PATIENCE_MS)
-    .filter((episode) => lengthOf(episode) >= MIN_TIMEOUTS.ms && total(episode.parts, timedOut) >= MIN_TIMEOUTS.count)
-    .map((episode) => ({
-      ...periodOf(episode),
-      text: 'Some requests timed out',
-      weight: weights.oneClient,
-      isHarm: false,
-      link: chart(facts, 'failedCallsPerSecond'),
-    }));
-}
-
-/** The episode in which commits lost the most time. */
-function slowness(facts: IndexedFacts, asked: Period): Effect[] {
-  const limitMs = limitOver(usualCommitMs(facts), SLOW_COMMIT_MS);
-  return episodesOf(facts.samples.filter((sample) => (commitMs(sample) ?? 0) >= limitMs))
-    .filter((slow) => overlap(slow, asked))
-    .sort((a, b) => total(b.parts, commitMs) - total(a.parts, commitMs))
-    .slice(0, 1)
-    .map((slow) => ({
-      ...periodOf(slow),
-      text: `Commits took up to ${duration(highest(slow.parts, commitMs))}`,
-      weight: weights.slow,
-      isHarm: false,
-      link: chart(facts, 'commitP99Ms'),
-    }));
+function slowness(facts: IndexedFacts): Effect[] {
+  const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
+    const tookMs = (sample: Sample) => sample[metric];
+    const limitMs = limitOver(
+      usual(
+        facts.nodes.flatMap(({ samples }) => samples),
+        tookMs,
+      ),
+      SLOW_COMMIT_MS,
+    );
+    return episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
+      .filter((episode) => overlap(episode, facts.focus ?? facts))
+      .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
+      .slice(0, 1)
+      .map(({ parts, ...period }): Effect => {
+        const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
+        return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
+      });
+  };
+  return [...slow('Commits', 'commitP99Ms', weights.slow), ...slow('Requests', 'callP99Ms', weights.slow / 10)];
 }
 
 export const commitMs = (sample: Sample) => sample.commitP99Ms;

@@ -6,18 +6,24 @@ import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
 import { withBurstsFolded } from './bursts.ts';
 import type { Named } from './cause.ts';
+import { isStrong, rivalOf, scoreOf, type Shift, shiftsIn } from './changes.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
-import { type Effect, effectInWords, effectOf, withImpact } from './effect.ts';
-import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
+import { type Effect, effectInWords, effectsOf } from './effect.ts';
+import { type IndexedFacts, indexFacts, type NodeFacts, type Sample, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
 import { considered } from './ruled-out.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
+import { highest, median } from './statistics.ts';
 import { missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 
 const MOST_EVIDENCE = 12;
+const MAX_OTHER_EFFECTS = 2;
+/** Clients that start together cause a shorter burst. */
+const LASTING_LOAD_MS = 8000;
+const NOTICEABLE_MS = 1000;
 
 interface ClosedIncident extends Period {
   /** If it is a series of crashes, what happened between them is not its effect. */
@@ -39,15 +45,18 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
   const all = findAll(facts);
   const sources = withSymptomsFolded(all);
-  const effect = effectOf(
+  const noticed = effectsOf(
     facts,
     sources,
     incident?.crashes?.map((crash) => widened(crash, NEAR_MS)),
   );
+  const shifts = shiftsIn(facts, noticed[0] ?? null);
+  const isCalm = !incident && isOrdinary(facts, { effects: noticed, found: sources, shifts });
+  const [effect = null, ...lesser] = isCalm ? [] : noticed;
   const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.focus ?? facts;
   // An effect outlasts its cause, but never comes before it.
-  const isTimely = (one: Period) => overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
+  const isTimely = (one: Period) => !isCalm && overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
   const isBystander = ({ nodes }: Named) =>
@@ -61,7 +70,9 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   // Without an effect, a routine event is worth naming only if nothing else happened.
   const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
   const isIncidental = ({ cause }: Named) => cause.isRoutine && effect === null && hasUnusual;
-  const explains = (one: Named) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
+  const fits = (one: Named) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
+  const rival = rivalOf(shifts, distinct.filter(fits), distinct);
+  const explains = (one: Named) => rival === undefined && fits(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
@@ -75,17 +86,20 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   const guilty = distinct.filter((one) => one.fault && explains(one));
   const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
   const missing = missingRecords(facts);
-  const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
+  const isOpen =
+    reasons.length === 0 &&
+    (effect !== null || rival !== undefined || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
-  const timed = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
-  const shown = timed && withImpact(facts, timed, distinct.filter(explains));
+  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
     sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect: shown, reasons, beside, isOpen })}`,
     report: reportOf(facts, {
       effect: shown,
+      otherEffects: effect ? beyond(effect, lesser) : [],
+      shifts,
       incident,
       reasons: effect === null ? [...reasons, ...beside] : reasons,
       exits: distinct.filter(
@@ -107,6 +121,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       })),
     ),
     notKnown: [
+      ...(rival ? [`No cause accounts for the change in "${rival.signal.label}" on ${rival.node.name}.`] : []),
       ...coverage.notKnown,
       ...stillToCome(facts),
       ...missing,
@@ -116,6 +131,44 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       ...doubts,
     ],
   };
+}
+
+/** A busy host has hiccups all the time. They are ordinary if no request failed, and they stand out from nothing. */
+function isOrdinary(
+  facts: IndexedFacts,
+  { effects, found, shifts }: { effects: readonly Effect[]; found: readonly Named[]; shifts: readonly Shift[] },
+): boolean {
+  const isBrief = (effect: Effect) => effect.isSlowness || (!effect.isHarm && lengthOf(effect) < NEAR_MS);
+  const longestWaitMs = (sample: Sample) =>
+    Math.max(sample.commitP99Ms ?? 0, sample.callP99Ms ?? 0, sample.longestPauseMs ?? 0, sample.longestSyncMs ?? 0);
+  const isPainful = (sample: Sample) => sample.failedWrites || longestWaitMs(sample) >= NOTICEABLE_MS;
+  const isSlowThroughout = (median(facts.samples, ({ callP50Ms }) => callP50Ms) ?? 0) >= NOTICEABLE_MS / 4;
+  const isNotable = (one: Named) => {
+    const slowestMs = highest(facts.samples, (sample) => (overlap(sample, one) ? longestWaitMs(sample) : null)) ?? 0;
+    if (one.cause.isRoutine) return slowestMs >= NOTICEABLE_MS / 4;
+    if (one.name === 'clientsLoad') return lengthOf(one) >= LASTING_LOAD_MS && slowestMs >= NOTICEABLE_MS / 10;
+    return isStrong({ score: scoreOf(one, shifts) });
+  };
+  return (
+    facts.focus === null &&
+    effects.every(isBrief) &&
+    !isSlowThroughout &&
+    !facts.samples.some(isPainful) &&
+    !found.some(isNotable) &&
+    !shifts.some(
+      (shift) => isStrong(shift) && (shift.signal.role === 'symptom' || shift.signal.causes.includes('clientNetwork')),
+    )
+  );
+}
+
+/** The worst effects that the main effect does not cover. */
+function beyond(main: Effect, lesser: readonly Effect[]): Effect[] {
+  const shown = [main];
+  for (const one of lesser) {
+    const isNew = shown.every((other) => other.text !== one.text && !contains(widened(other, SAME_TIME_MS), one));
+    if (isNew && !one.isSlowness && shown.length <= MAX_OTHER_EFFECTS) shown.push(one);
+  }
+  return shown.slice(1);
 }
 
 const isSameTime = (a: Period, b: Period) =>

@@ -1,4 +1,5 @@
 /** Flight records of three healthy nodes, and ways to put trouble into them. */
+import { clientEventKinds } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import { pathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import {
   type RecordedSample,
@@ -29,11 +30,13 @@ function healthy(memberSlot: number): NodeRecording {
   const host = {
     memoryUsedRatio: 0.3,
     cgroupMemoryRatio: 0,
+    tcpRetransmits: 0,
     diskUsedRatio: 0.4,
     deviceWriteMs: 0.5,
     deviceBusyRatio: 0.02,
   };
   const clients = {
+    ...Object.fromEntries(clientEventKinds.map((kind) => [kind, 0])),
     okCalls: 10,
     limitedCalls: 0,
     servedClients: 1,

@@ -140,7 +140,7 @@ function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOu
 type Client = ReturnType<typeof trafficIn>['clients'][number];
 
 /** The handshakes that a client broke off while calls from its address came through. */
-export function spareHandshakes({ address, refusedHandshakes }: Client, all: readonly Client[]): number {
+function spareHandshakes({ address, refusedHandshakes }: Client, all: readonly Client[]): number {
   const isThrough = all.some((one) => one.address === address && !isConsole(one) && totalOf(one.calls) > 0);
   return isThrough ? (refusedHandshakes.aborted ?? 0) : 0;
 }

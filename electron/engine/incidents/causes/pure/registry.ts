@@ -9,6 +9,15 @@ import { catchUp } from './rules/catch-up.ts';
 import { certificatesExpired } from './rules/certificates-expired.ts';
 import { clientHoarding } from './rules/client-hoarding.ts';
 import { clientPortBlocked } from './rules/client-port-blocked.ts';
+import {
+  clientNetwork,
+  keyContended,
+  keysDeleted,
+  leasesExpired,
+  lockContended,
+  requestsAbandoned,
+  slowWatcher,
+} from './rules/client-trouble.ts';
 import { clientsLoad } from './rules/clients-load.ts';
 import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
 import { clockStepped } from './rules/clock-stepped.ts';
@@ -70,6 +79,13 @@ const rules: Readonly<Record<CauseName, Cause>> = {
   historyCompacted,
   leasesRevoked,
   lockHeld,
+  lockContended,
+  clientNetwork,
+  keyContended,
+  leasesExpired,
+  keysDeleted,
+  slowWatcher,
+  requestsAbandoned,
   alarmActivated,
   certificatesExpired,
   clientPortBlocked,

@@ -1,22 +1,17 @@
 /** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
-import {
-  clientName,
-  failuresIn,
-  isConsole,
-  totalOf,
-} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { failuresIn, totalOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { callsIn, handshakesIn, isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Report } from '../../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../../contract/metrics.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { capitalized } from '../../../../contract/post-mortem.ts';
 import { type Named, nodeSeries } from './cause.ts';
-import { trafficIn } from './culprits.ts';
+import { changesOf, type Shift } from './changes.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
 import { commitMs, type Effect, mayHaveLastedLonger, usualCommitMs } from './effect.ts';
+import { experiencesIn, failedCalls } from './experience.ts';
 import { type IndexedFacts, type Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
-import { spareHandshakes } from './refusals.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest, total } from './statistics.ts';
 import { type Course, timelineOf } from './timeline.ts';
@@ -33,6 +28,7 @@ const LANES = new Set(['believedLeader', 'clientService']);
 interface Findings extends Omit<Course, 'period'> {
   /** The records do not tell. */
   readonly isOpen: boolean;
+  readonly shifts: readonly Shift[];
   readonly incident?: Period | undefined;
 }
 
@@ -64,6 +60,8 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1),
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
+    changes: changesOf(facts, findings.shifts),
+    clients: experiencesIn(facts, facts.focus ?? facts),
   };
 }
 
@@ -84,7 +82,7 @@ function titleOf(effect: Effect | null, causes: readonly string[], isPartial: bo
     ? [
         ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
         ...causes,
-        'Clients were affected',
+        effect.text,
       ]
     : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
   const title = titles.find((one) => one.split(' ').length <= TITLE_WORDS);
@@ -109,9 +107,14 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Fin
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
+  const [whole = period] = episodesOf([period, facts.focus ?? facts], Infinity);
+  const counted = facts.nodes.flatMap((node) => during(node.samples, whole));
+  const isAffected = (one: Sample) =>
+    failedCalls(one) || one.failedWrites || one.lockWaitSeconds || totalOf(handshakesIn(one) ?? {});
+  const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
   const figures = [
-    outage && !effect?.impact ? outage : lasting(effect ? 'Clients affected for' : 'Duration', period),
-    ...failuresOf(samples, samplesWithin(facts, period)),
+    outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),
+    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period)),
     {
       label: 'Writes per second',
       value:
@@ -122,7 +125,6 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Fin
       ? []
       : [{ label: 'Worst commit latency, p99', value: duration(slowestMs), note: `usually ${duration(usualMs)}` }]),
     ...(outage && effect?.impact ? [outage] : []),
-    ...affectedClients(facts, wide),
   ];
   const approximate = (figure: Report['figures'][number]) => ({
     ...figure,
@@ -157,11 +159,9 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Repo
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
   const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
-  const failed = total(calls, failuresIn);
-  const answered = total(
-    within.flatMap((sample) => callsIn(sample) ?? []),
-    (one) => totalOf(one) - failuresIn(one),
-  );
+  const failed = total(samples, failedCalls);
+  const answered = total(samples, ({ okCalls }) => okCalls);
+  const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
   // Nodes of earlier releases count only writes.
   if (calls.length < samples.length)
     return [{ label: 'Failed writes', value: count(total(samples, (one) => one.failedWrites)), note: '' }];
@@ -171,28 +171,8 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Repo
       value: count(failed),
       note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node`,
     },
+    ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: count(comparisons), note: '' }] : []),
     ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),
-  ];
-}
-
-function affectedClients({ nodes }: IndexedFacts, period: Period): Report['figures'] {
-  const { clients } = trafficIn(nodes, period);
-  const failing = clients
-    .map((client) => ({
-      client,
-      failures: failuresIn(client.calls) + totalOf(client.refusedHandshakes) - spareHandshakes(client, clients),
-    }))
-    .filter(({ client, failures }) => failures > 0 && !isConsole(client))
-    .sort((a, b) => b.failures - a.failures);
-  const [worst] = failing;
-  if (worst === undefined) return [];
-  const more = failing.some(({ client }) => client.address === '') ? ' or more' : '';
-  return [
-    {
-      label: 'Clients with errors',
-      value: `${failing.length}${more}`,
-      note: `${failing.length > 1 ? 'most: ' : ''}${clientName(worst.client)}`,
-    },
   ];
 }
 

@@ -1,7 +1,7 @@
 /** Summaries of a figure. Unknown values are left out; null: all are unknown. */
 export type Figure<T> = (item: T) => number | null;
 
-function quantile<T>(items: readonly T[], figure: Figure<T>, share: number): number | null {
+export function quantile<T>(items: readonly T[], figure: Figure<T>, share: number): number | null {
   const sorted = items.flatMap((item) => figure(item) ?? []).sort((a, b) => a - b);
   return sorted[Math.round((sorted.length - 1) * share)] ?? null;
 }

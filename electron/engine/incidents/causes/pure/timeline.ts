@@ -3,7 +3,7 @@ import type { Report } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { capitalized } from '../../../../contract/post-mortem.ts';
 import type { Named } from './cause.ts';
-import { commitMs, type Effect, mayHaveLastedLonger, timeouts } from './effect.ts';
+import { commitMs, type Effect, mayHaveLastedLonger } from './effect.ts';
 import { type IndexedFacts, isUnread, type NodeFacts, type Sample } from './facts.ts';
 import { during, endingAt, episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
@@ -26,6 +26,8 @@ const line = (kind: Line['kind'], atUnixMs: number, text: string): Line => ({
 
 export interface Course {
   readonly effect: Effect | null;
+  /** What clients noticed at other times. */
+  readonly otherEffects: readonly Effect[];
   /** The main one first. */
   readonly reasons: readonly Named[];
   /** What the injected faults among the reasons did. */
@@ -73,9 +75,12 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
         ]
       : []),
     ...ends.slice(0, 1),
+    ...course.otherEffects.map((one) => line('effect', one.fromUnixMs, `${one.text} for ${lasted(one)}`)),
     ...outcomeOf(
       facts,
-      effect && !mayHaveLastedLonger(effect, all) ? { ...effect, ...effect.impact } : null,
+      effect && !mayHaveLastedLonger(effect, all) && course.otherEffects.every((one) => one.toUnixMs <= period.toUnixMs)
+        ? { ...effect, ...effect.impact }
+        : null,
       whole,
     ).map(afterElection),
     ...repeats
@@ -112,9 +117,7 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
   const isOver = (period: Period) => !facts.goesOn(period) && !facts.isCut(endingAt(period.toUnixMs, 0));
   const scope = facts.nodes.some(({ problem }) => problem !== null) ? ' on the nodes with a flight record' : '';
   const served =
-    effect &&
-    isOver(effect) &&
-    !timeouts(facts).some((one) => overlap(one, effect) && facts.goesOn(widened(one, NEAR_MS)))
+    effect && isOver(effect) && !(effect.impact && facts.goesOn(widened(effect, NEAR_MS)))
       ? [
           line(
             'recovery',
