@@ -105,7 +105,7 @@ export function rivalOf(
   const best = highest(reasons, (one) => scoreOf(one, shifts)) ?? Infinity;
   const isExplained = (shift: Shift) =>
     found.some(
-      (one) => sharedMs(one, shift) > lengthOf(shift) / 2 && (reasons.includes(one) || scoreOf(one, [shift]) > 0),
+      (one) => sharedMs(one, shift) > lengthOf(shift) / 2 && scoreOf(one, shifts) * MUCH_STRONGER_RATIO >= shift.score,
     );
   return shifts.find(
     (shift) =>

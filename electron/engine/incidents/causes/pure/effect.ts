@@ -5,7 +5,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import type { Evidence } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Found, type Named, nodeSeries, weights } from './cause.ts';
-import { failedCalls, lastingIn } from './experience.ts';
+import { failedCalls, lastingIn, risesIn } from './experience.ts';
 import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample } from './facts.ts';
 import {
   contains,
@@ -205,19 +205,23 @@ function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
 /** Writes that the quota or an alarm refused are the harm of those causes. */
 const failedWrites = (sample: Sample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
 
+/** A write that its client dropped at once is not a failure of the node. */
+const hasFailedWrites = (sample: Sample) =>
+  (failedWrites(sample) ?? 0) > ((sample.callP99Ms ?? 0) < SHORTEST_STOP_MS ? (sample.abandonedCalls ?? 0) : 0);
+
 function failures(facts: IndexedFacts): Effect[] {
   const link = chart(facts, 'failedCallsPerSecond');
   const named = (text: string, weight: number, periods: readonly Period[]) =>
     periods.map((period) => ({ ...periodOf(period), text, weight, isHarm: false, link }));
   // A stop of the same length says more, and so does the harm of a cause.
   return [
-    ...named('Some writes failed', weights.oneNode / 2, episodesOf(facts.samples.filter(failedWrites))),
+    ...named('Some writes failed', weights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
     ...named(
       'Some requests timed out',
       weights.oneClient,
       lastingIn(facts, ({ timedOutCalls }) => timedOutCalls),
     ),
-    ...named('Some requests got no result', weights.oneClient / 4, lastingIn(facts, failedCalls)),
+    ...named('Some requests got no result', weights.oneClient / 4, risesIn(facts, failedCalls)),
   ];
 }
 
@@ -255,7 +259,7 @@ function stalledSamples({ samples }: NodeFacts): Sample[] {
   return samples.filter((sample, at) => {
     const before = samples[at - 1];
     const isWanted =
-      failedWrites(sample) ||
+      hasFailedWrites(sample) ||
       (sample.pendingRequests && before?.pendingRequests && !sample.reads) ||
       // Pending requests may be reads that still succeed. The leader's proposals are certainly writes.
       (sample.undecidedSlots && before?.undecidedSlots);

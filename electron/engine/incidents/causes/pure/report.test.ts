@@ -37,7 +37,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
     ## Effect
 
     - Clients affected for: 10 s
-    - Failed requests: 20 (of 180 that reached a node)
+    - Failed requests: 20 (of 730 that reached a node)
     - Writes per second: 20 (before: 30)
     - Worst commit latency, p99: 4 ms (usually 4 ms)
 
@@ -66,7 +66,13 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     ## What to do
 
-    - The fault has ended. No action is needed if the cluster is healthy."
+    - The fault has ended. No action is needed if the cluster is healthy.
+
+    ## What changed
+
+    - ▁▁▁▁▁▃▅██▆▁▁ Longest silence of a peer on node-1: from 55 ms to 4 s (other nodes: 4 s)
+    - ▁▁▁▁▁████▅▁▁ Failed requests on node-3: from 0/s to 1.4/s (other nodes: 0/s)
+    - █████▁▁▁▁▄██ Successful requests on node-3: from 10/s to 0/s (other nodes: 10/s)"
   `);
 });
 
@@ -164,11 +170,9 @@ it('says so if it knows no cause, or found nothing', () => {
 });
 
 it('names every cause in at most six words', () => {
-  expect(
-    [...causes.values()]
-      .map(({ brief }) => brief('node-1'))
-      .filter((text) => text.split(' ').length > 6),
-  ).toEqual([]);
+  expect([...causes.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6)).toEqual(
+    [],
+  );
 });
 
 it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that mean the same in Tokyo', (timeZone) => {

@@ -110,7 +110,7 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Fin
   const [whole = period] = episodesOf([period, facts.focus ?? facts], Infinity);
   const counted = facts.nodes.flatMap((node) => during(node.samples, whole));
   const isAffected = (one: Sample) =>
-    failedCalls(one) || one.failedWrites || one.lockWaitSeconds || totalOf(handshakesIn(one) ?? {});
+    failedCalls(one) || one.failedWrites || totalOf({ ...handshakesIn(one), aborted: 0 });
   const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
   const figures = [
     outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),

@@ -93,6 +93,15 @@ test('clients are affected only if a request is, and a rejected request has fail
   expect(figures()).toEqual(['Clients affected for 20 s', 'Failed requests 40']);
 });
 
+test('a host that was already busy is not blamed for a new problem', () => {
+  set({ lateMs: 500, cpuWaitMs: 500, callP99Ms: 150, tcpRetransmits: 1 }, 0, 61);
+  count('abandonedCalls', 'shop', 4);
+  set({ failedWrites: 4 });
+  expect(explain(facts).report?.cause).toBe('A client gave up early');
+  count('brokenConnections', 'shop', 2);
+  expect(explain(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
+});
+
 test('a lock is not ruled out by a node that does not count waits', () => {
   set({ abandonedLockWaits: null });
   expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');

@@ -10,23 +10,23 @@ import { deletionInWords, deletionsIn } from '../deletions.ts';
 import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
 import type { IndexedFacts, Sample } from '../facts.ts';
 import { during, endingAt, lengthOf, periodOf, widened } from '../periods.ts';
-import { median, total } from '../statistics.ts';
+import { type Figure, highest, median, total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
-/** A node that answers within this time is not why its clients give up. */
-const PROMPT_MS = 50;
+const NOISE_MS = 100;
+/** Waiting for this long is not giving up early. */
+const PATIENT_MS = 1000;
 /** Readers miss a key within this time of its deletion. */
 const NOTICE_MS = 5000;
 /** A periodic compare-and-swap that loses, as between Kubernetes' compactors, stays below this rate per second. */
 const MIN_CONFLICT_RATE = 2;
 const MIN_RETRANSMIT_RATE = 1;
-/** Linux retransmits after this long at the earliest, so a lost heartbeat leaves a longer silence. */
-const TCP_RETRY_MS = 200;
 const SLOWED_RATIO = 0.75;
 
 type Rise = ReturnType<typeof risesIn>[number] & ReturnType<typeof mainParty>;
 
 interface Trouble {
+  /** A rise in any of them counts. */
   readonly kinds: readonly (ClientEventKind | 'tcpRetransmits')[];
   /** What the kinds count, in the plural. */
   readonly counted: string;
@@ -41,7 +41,6 @@ interface Trouble {
 const SLOW_CLUSTER = [
   'majorityGone',
   'slowDisk',
-  'cpuStarved',
   'paused',
   'memoryPressure',
   'linkCut',
@@ -56,32 +55,39 @@ function ruleFor({ kinds, counted, effect, nextStep, describe, symptomOf = [] }:
   return {
     explainsNothing: true,
     find: (facts) =>
-      risesIn(facts, countIn).flatMap((rise) => {
-        const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
-        const text = describe(facts, { ...rise, ...mainParty(events) });
-        if (text === null) return [];
-        return {
-          ...periodOf(rise),
-          nodes: [],
-          text,
-          harm: { text: effect, weight: weights.someClients },
-          evidence: [
-            inChart(rise, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes counted ${rise.count} ${counted}.`),
-          ],
-          advice: advice(nextStep, { kind: 'showClients' }),
-          symptomOf: [...SLOW_CLUSTER, ...symptomOf],
-        };
-      }),
+      kinds
+        .flatMap((kind) => risesIn(facts, (sample) => sample[kind]))
+        .flatMap((rise) => {
+          const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
+          const text = describe(facts, { ...rise, ...mainParty(events) });
+          if (text === null) return [];
+          return {
+            ...periodOf(rise),
+            nodes: [],
+            text,
+            harm: { text: effect, weight: weights.someClients },
+            evidence: [
+              inChart(rise, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes counted ${rise.count} ${counted}.`),
+            ],
+            advice: advice(nextStep, { kind: 'showClients' }),
+            symptomOf: [...SLOW_CLUSTER, ...symptomOf, ...(hasSlowed(facts, rise) ? (['cpuStarved'] as const) : [])],
+          };
+        }),
     sign: ({ samples }) => (samples.some(countIn) ? `the nodes counted ${total(samples, countIn)} ${counted}` : null),
     against: (facts) => ifNone(facts, kinds, `The nodes counted no ${counted}.`),
   };
 }
 
-const callMsIn = ({ nodes }: IndexedFacts, period: Period) =>
-  median(
-    nodes.flatMap(({ samples }) => during(samples, period)),
-    ({ callP50Ms }) => callP50Ms,
-  );
+const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: Figure<Sample>) =>
+  nodes.map(({ samples }) => median(during(samples, period), figure) ?? 0);
+
+/** Whether a time grew on some node. A busy host is always somewhat slow, and that explains no new problem. */
+function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolean {
+  const worst = (period: Period) => Math.max(...typicalIn(facts, period, ms));
+  return worst(rise) > 2 * worst(justBefore(rise)) + NOISE_MS;
+}
+
+const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
 /** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
 export const clientNetwork: Cause = {
@@ -93,9 +99,8 @@ export const clientNetwork: Cause = {
       'Check the network between the clients and the hosts, including firewalls, proxies and load balancers. On a host, ss -ti shows which connections retransmit.',
     symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
     describe: (facts, rise) => {
-      const arePeersWell = ({ peers }: Sample) =>
-        peers.every(({ silentMs }) => (silentMs ?? 0) < facts.heartbeatMs + TCP_RETRY_MS);
-      if (rise.parts.filter(arePeersWell).length < rise.parts.length * SLOWED_RATIO) return null;
+      const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
+      if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
       const abandoned = rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
       const served = (period: Period) =>
         total(facts.nodes, ({ samples }) => median(during(samples, period), (one) => one.okCalls));
@@ -119,11 +124,11 @@ export const requestsAbandoned = ruleFor({
   symptomOf: ['clientsLoad', 'requestRefused'],
   describe: (facts, rise) => {
     const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
-    const isPrompt = waitedMs < 5 * PROMPT_MS && (callMsIn(facts, rise) ?? 0) < PROMPT_MS;
+    const isPrompt = waitedMs < PATIENT_MS / 2 && !hasSlowed(facts, rise);
     const isNetworkQuiet =
       total(rise.parts, (one) => (one.tcpRetransmits ?? 0) + (one.brokenConnections ?? 0)) < rise.count / 2;
     return isPrompt && isNetworkQuiet
-      ? `${rise.who} gave up on ${rise.count} requests${rise.under} within about ${duration(waitedMs)}`
+      ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
       : null;
   },
 });
