@@ -6,7 +6,7 @@ import { clientEventsIn, mainParty } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { during, endingAt, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
 import { type Signal, signals } from './signals.ts';
-import { highest, median, quantile, total } from './statistics.ts';
+import { highest, median, quantile } from './statistics.ts';
 
 const BASELINE_MS = 120_000;
 const STEPS = { minMs: 3000, maxCount: 300, minBaseline: 3, charted: 60 };
@@ -28,9 +28,14 @@ export interface Shift extends Period {
 }
 
 function meanIn({ samples }: NodeFacts, { read }: Signal, period: Period): number | null {
-  const known = during(samples, period).filter((sample) => read(sample) !== null);
-  const ms = total(known, (sample) => sharedMs(sample, period));
-  return ms === 0 ? null : total(known, (sample) => (read(sample) ?? 0) * sharedMs(sample, period)) / ms;
+  let [sum, ms] = [0, 0];
+  for (const sample of during(samples, period)) {
+    const value = read(sample);
+    if (value === null) continue;
+    sum += value * sharedMs(sample, period);
+    ms += sharedMs(sample, period);
+  }
+  return ms === 0 ? null : sum / ms;
 }
 
 function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
@@ -44,7 +49,7 @@ function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null 
   const measured = (whole: Period) =>
     stepsOf(whole).flatMap((step) => {
       const value = meanIn(node, signal, step);
-      return value === null ? [] : { ...step, value };
+      return value === null ? [] : { step, value };
     });
   const [earlier, steps] = [measured(endingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
   const baseline = earlier.length >= STEPS.minBaseline ? earlier : steps.slice(0, Math.ceil(steps.length / 4));
@@ -53,9 +58,13 @@ function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null 
   for (const direction of signal.role === 'workload' ? [1, -1] : [1]) {
     const edge = level(0.5 + direction / 4) + signal.noise;
     let run = { sum: 0, ...period };
-    for (const step of steps) {
-      const excess = (direction * Math.log2((step.value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step);
-      run = run.sum > 0 ? { ...run, sum: run.sum + excess, toUnixMs: step.toUnixMs } : { ...step, sum: excess };
+    for (const { step, value } of steps) {
+      const excess = (direction * Math.log2((value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step);
+      run = {
+        sum: Math.max(0, run.sum) + excess,
+        fromUnixMs: (run.sum > 0 ? run : step).fromUnixMs,
+        toUnixMs: step.toUnixMs,
+      };
       if (run.sum > best.sum) best = run;
     }
   }

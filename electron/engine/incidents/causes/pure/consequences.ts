@@ -9,7 +9,13 @@ import { NEAR_MS } from './sentence.ts';
 const AFTERMATH_MS = 15_000;
 
 const ofLinks: CauseName[] = ['linkCut', 'linkLossy', 'linkSlow', 'largePacketsLost', 'unheard'];
-const ofClients: CauseName[] = ['clientPortBlocked', 'requestRefused'];
+const ofClients: CauseName[] = [
+  'clientPortBlocked',
+  'requestRefused',
+  'clientNetwork',
+  'requestsAbandoned',
+  'slowWatcher',
+];
 const ofProcess: CauseName[] = ['killed', 'stopped', 'failed', 'unheard'];
 const ofDisk: CauseName[] = ['slowDisk', 'diskFull', 'diskFailed', 'alarmRaised', 'failed'];
 const ofCpu: CauseName[] = ['cpuStarved', 'paused', 'slowDisk', 'linkSlow', 'clientPortBlocked', 'unheard'];

@@ -1,11 +1,15 @@
 /** What clients experienced: when it lasted, and which client it happened to. */
-import { callsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { clientName, failuresIn, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import {
+  clientName,
+  failuresIn,
+  isConsole,
+  outcomeNames,
+} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type {
   ClientEvent,
   ClientEventKind,
 } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
-import { errorsOf, ranked } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { ranked } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { ClientExperience } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { trafficIn } from './culprits.ts';
@@ -22,14 +26,18 @@ const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
 const MAX_CLIENTS = 5;
 
+const errorFigures = outcomeNames
+  .filter((name) => name !== 'ok' && name !== 'cancelled')
+  .map((name) => `${name}Calls` as const);
+
 /** Requests that ended without a result, for whatever reason. An abandoned request is either timed out or cancelled. */
 export function failedCalls(sample: Sample): number | null {
-  const calls = callsIn(sample);
+  if (sample.okCalls === null) return null;
   const leftEarly = Math.min(
     sample.cancelledCalls ?? 0,
     Math.max(0, (sample.abandonedCalls ?? 0) - (sample.timedOutCalls ?? 0)),
   );
-  return calls && errorsOf({ calls, receivedBytes: 0, sentBytes: 0 }) + leftEarly + (sample.abandonedLockWaits ?? 0);
+  return total(errorFigures, (name) => sample[name]) + leftEarly + (sample.abandonedLockWaits ?? 0);
 }
 
 /** The sum over all nodes, per second. */

@@ -2,7 +2,10 @@
 export type Figure<T> = (item: T) => number | null;
 
 export function quantile<T>(items: readonly T[], figure: Figure<T>, share: number): number | null {
-  const sorted = items.flatMap((item) => figure(item) ?? []).sort((a, b) => a - b);
+  const sorted = items
+    .map((item) => figure(item))
+    .filter((value) => typeof value === 'number')
+    .sort((a, b) => a - b);
   return sorted[Math.round((sorted.length - 1) * share)] ?? null;
 }
 
