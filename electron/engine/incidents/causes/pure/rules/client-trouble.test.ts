@@ -72,7 +72,7 @@ test('retransmissions outweigh a briefly slow disk, but are the cause only if cl
 });
 
 test('a busy host with a hiccup and new clients shows nothing unusual', () => {
-  set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60 }, 0, 61);
+  set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60, connections: 5 }, 0, 61);
   set({ commitP99Ms: 400 }, 25, 27);
   suffer(slots, { connections: 200 });
   expect(explain(facts)).toMatchObject({
