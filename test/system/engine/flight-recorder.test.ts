@@ -150,7 +150,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
       (await explained({ fromUnixMs, toUnixMs: Date.now() })).causes.find(({ cause }) => cause === 'filesUnusable'),
     );
     expect(found.nodeIds).toEqual([witness.nodeId]);
-    expect(found.remedies?.map(({ kind }) => kind)).toEqual(['showLog', 'showPlan', 'startNode']);
+    expect(found.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
   });
 
   it('is printed by inspect', () => {
