@@ -1,6 +1,9 @@
-/** The rows of the table of conditions for links that fail although both ends respond. */
+/** The rows of the table of conditions for connections that fail although both ends are running. */
+import { CONSOLE_SLOT } from '../contract/clients/client-service.ts';
 import { LINK_FLAW_AGAIN_MS, type LinkFlaw, type RefusalReason } from '../contract/cluster/link-flaws.ts';
+import type { Places } from './causes/description.ts';
 import { commonEnds, CORRUPTION } from './causes/diagnosis.ts';
+import { pathCauses } from './causes/network-causes.ts';
 import { type Condition, ofCluster, ofNode, quoted } from './condition.ts';
 import { mayWorkWhile } from './evidence.ts';
 import { nodesAtFault } from './peer-refusals.ts';
@@ -56,6 +59,51 @@ export const pathConditions = {
     rule: onPathsWith('largePackets', 'Only small packets get through'),
     cause: 'largePacketsLost',
     says: ['has links that lose large packets', 'had links that lost large packets'],
+  },
+} as const satisfies Record<string, Condition>;
+
+/** For symptoms that any fault of the network can have. */
+export const ofNetwork = {
+  advice: ({ hosts }: Places) =>
+    `Check the network between ${hosts} and the other hosts, then the CPU and memory of ${hosts}.`,
+  remedies: ['showHost'],
+  symptomOf: pathCauses,
+} as const;
+
+export const portConditions = {
+  linePoor: {
+    rule: ofNode(
+      ({ memberSlot }, { poorlyConnected }) =>
+        poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
+    ),
+    health: 'warn',
+    says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
+    ...ofNetwork,
+    remedies: ['showHost', 'unwatchPorts'],
+    diagnosis: ['portBlocked', 'warn'],
+    explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
+  },
+  portBlocked: {
+    ...ofNetwork,
+    rule: ofNode(({ memberSlot, report }, { clients, poorlyConnected }) => {
+      if (poorlyConnected.includes(memberSlot)) return null;
+      const ofClients = clients.findings.find(
+        ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
+      );
+      const how = ofClients?.kind === 'dropped' ? 'is blocked, and connections time out' : 'refuses connections';
+      // A probe also fails if the whole path between the two hosts is bad.
+      const isPathUp = ofClients?.seenBy.some((slot) =>
+        [CONSOLE_SLOT, memberSlot, ...(report?.hears ?? [slot])].includes(slot),
+      );
+      return (
+        ofClients && { ...quoted(`The client port ${how}.`), ofClients, sign: isPathUp ? {} : { name: undefined } }
+      );
+    }),
+    health: 'warn',
+    cause: 'clientPortBlocked',
+    says: ['has a closed client port', 'had a closed client port'],
+    diagnosis: ['portBlocked', 'bad'],
+    explains: ['dropped', 'rejected'],
   },
 } as const satisfies Record<string, Condition>;
 

@@ -1,5 +1,4 @@
 /** The rows of the table of conditions that are about one node. */
-import { CONSOLE_SLOT } from '../contract/clients/client-service.ts';
 import { type AlarmKind, stoppedByAlarm } from '../contract/common/alarms.ts';
 import {
   DISK_HANGS_AFTER_MS,
@@ -16,18 +15,12 @@ import { type Condition, type Occurrence, ofNode, quoted, type Situation, said }
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
 import { involves } from './peer-refusals.ts';
 import { votes } from './quorum.ts';
-import { pathConditions, refusalConditions } from './link-conditions.ts';
+import { ofNetwork, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
 import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCut } from './signs.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
 const seeLog = { advice: ({ nodes }: Places) => `See the log of ${nodes}.`, remedies: ['showLog'] } as const;
-const ofNetwork = {
-  advice: ({ hosts }: Places) =>
-    `Check the network between ${hosts} and the other hosts, then the CPU and memory of ${hosts}.`,
-  remedies: ['showHost'],
-  symptomOf: pathCauses,
-} as const;
 const cutOff = { ...ofNetwork, diagnosis: ['cutOff', 'bad'] } as const;
 const notCounted = said(
   'It is running, but does not count towards the quorum.',
@@ -223,40 +216,7 @@ export const nodeConditions = {
     formerly: 'nodeFrozen',
     diagnosis: ['alarm', 'warn'],
   },
-  linePoor: {
-    rule: ofNode(
-      ({ memberSlot }, { poorlyConnected }) =>
-        poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
-    ),
-    health: 'warn',
-    says: ['has a network that is saturated or drops packets', 'had a network that was saturated or dropped packets'],
-    ...ofNetwork,
-    remedies: ['showHost', 'unwatchPorts'],
-    diagnosis: ['portBlocked', 'warn'],
-    explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
-  },
-  portBlocked: {
-    ...ofNetwork,
-    rule: ofNode(({ memberSlot, report }, { clients, poorlyConnected }) => {
-      if (poorlyConnected.includes(memberSlot)) return null;
-      const ofClients = clients.findings.find(
-        ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
-      );
-      const how = ofClients?.kind === 'dropped' ? 'is blocked, and connections time out' : 'refuses connections';
-      // A probe also fails if the whole path between the two hosts is bad.
-      const isPathUp = ofClients?.seenBy.some((slot) =>
-        [CONSOLE_SLOT, memberSlot, ...(report?.hears ?? [slot])].includes(slot),
-      );
-      return (
-        ofClients && { ...quoted(`The client port ${how}.`), ofClients, sign: isPathUp ? {} : { name: undefined } }
-      );
-    }),
-    health: 'warn',
-    cause: 'clientPortBlocked',
-    says: ['has a closed client port', 'had a closed client port'],
-    diagnosis: ['portBlocked', 'bad'],
-    explains: ['dropped', 'rejected'],
-  },
+  ...portConditions,
   alarm: {
     ...alarmed,
     rule: underAlarm((kind) => kind !== 'nameUnresolved' && stoppedByAlarm[kind] === null),
