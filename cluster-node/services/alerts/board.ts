@@ -187,6 +187,7 @@ export class Board {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
       (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      alert.nodeIds.length === 1 &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
     return lastedMs >= ripeAfterMs({ condition }, afterMs);

@@ -11,6 +11,7 @@ import { nameIn } from '../../shared/judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../../shared/judgement/evidence.ts';
 import { causeBehind, causeOf, mainCauseOf } from '../../shared/judgement/headline.ts';
 import { type ConditionName, conditions, type Finding, judge, type Verdict } from '../../shared/judgement/judge.ts';
+import { pathConditions } from '../../shared/judgement/link-conditions.ts';
 import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
 import { type Trouble, troublesOf } from '../../shared/judgement/trouble.ts';
 import type { Alert } from './alert.ts';
@@ -174,7 +175,10 @@ function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTro
     ? [...quorum.working, ...quorum.vouchedFor]
     : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
   const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
-  const namesMissing = missing.length > 0 && (trouble.kind === 'noMargin' || trouble.condition === 'noQuorum');
+  // On bad paths, each sender misses other nodes.
+  const hasBadPaths = verdict.findings.some(({ condition }) => condition in pathConditions);
+  const namesMissing =
+    missing.length > 0 && (trouble.kind === 'noMargin' || (trouble.condition === 'noQuorum' && !hasBadPaths));
   return {
     ...trouble,
     ...((isOutage(trouble) || trouble.kind === 'clientsImpaired') && explained(trouble, verdict)),

@@ -212,7 +212,7 @@ test('corrupted packets that cut off one node after another are one alert, which
     await site.run(6);
   }
   const alerts = site.messages.flatMap(({ notices }) => notices.map(({ alert }) => alert));
-  expect(alerts.filter(({ condition }) => condition !== 'noMargin')).toMatchObject([
+  expect(alerts).toMatchObject([
     {
       title: 'orders has links that corrupt packets',
       nodeIds: ['n-1', 'n-2', 'n-3'],
