@@ -151,7 +151,6 @@ export const nodeCauses = {
     title: 'Process paused',
     brief: (nodes) => `${nodes} frozen`,
     exits: { watchdog: 'froze until the watchdog terminated it' },
-    symptomOf: ['memoryPressure', 'cpuStarved'],
     advice: ({ nodes, hosts, isDown }) =>
       isDown
         ? [`Restart ${nodes}, unless a CPU or memory limit is the cause.`, ['restartNode']]

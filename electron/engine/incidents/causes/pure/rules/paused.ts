@@ -1,5 +1,6 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_PAUSE_MS } from '../../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { causeOfShortage } from '../../../../../../cluster-node/shared/judgement/signs.ts';
 import { advice } from '../../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
@@ -10,11 +11,12 @@ import { signAbove } from '../signs.ts';
 import { duration } from '../words.ts';
 
 const SHORTEST_MS = 300;
+const SHORTAGES = [causeOfShortage.memory, causeOfShortage.cpu];
 
 export const paused: Cause = {
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
-    ...endings(facts, 'paused'),
+    ...endings(facts, 'paused').map((one) => ({ ...one, symptomOf: ['memoryPressure'] as const })),
   ],
   sign: (facts) =>
     signAbove(facts, (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs), {
@@ -71,7 +73,11 @@ function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
   ];
 }
 
-const frozen = ({ name }: NodeFacts) => ({ text: 'was frozen', subject: { name, plural: 'were frozen' } });
+const frozen = ({ name }: NodeFacts) => ({
+  text: 'was frozen',
+  subject: { name, plural: 'were frozen' },
+  symptomOf: SHORTAGES,
+});
 const busy = (node: NodeFacts) => ({
   text: 'was busy with one task',
   subject: { name: node.name, plural: 'were each busy with one task' },
@@ -79,5 +85,5 @@ const busy = (node: NodeFacts) => ({
     `Check what ${node.name} was doing at that time, such as a compaction or a large request.`,
     showLog(node),
   ),
-  symptomOf: ['snapshot', 'catchUp', 'clientsLoad'] as const,
+  symptomOf: [...SHORTAGES, 'snapshot', 'catchUp', 'clientsLoad'] as const,
 });
