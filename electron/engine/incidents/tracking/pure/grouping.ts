@@ -67,8 +67,7 @@ function withPhasesJoined(groups: readonly Group[], all: readonly KeptSymptom[])
     let group = worst;
     while (group.some(isFeltByClients) && !standsAlone(worst[0])) {
       const [known, reach] = [group, widened(spanOf(group), MAX_PAUSE_MS)];
-      const [next] =
-        spans.entries().find(([other, span]) => overlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
+      const [next] = [...spans].find(([other, span]) => overlap(span, reach) && isPhaseOf(known, other, all)) ?? [];
       if (next === undefined) break;
       spans.delete(next);
       group = [...group, ...next];
