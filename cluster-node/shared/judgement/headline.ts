@@ -64,7 +64,10 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
     const explains = conditions[condition].explains?.some((kind) => kind === failure?.kind);
     return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
   };
-  const main = causes.find(isMain);
+  // While most disks hang, repairing a single node does not help.
+  const isCommon = ({ condition, diagnosis }: Finding) =>
+    condition === 'diskHangs' && level === 'bad' && (diagnosis?.nodes.length ?? 0) >= quorum.size;
+  const main = causes.filter(isCommon).find(isMain) ?? causes.find(isMain);
   // A node cannot tell an injected fault from a real one.
   return main?.node?.isDisabled ? causes.find(({ condition }) => condition === 'faultInjected') : main;
 }

@@ -137,3 +137,9 @@ describe("Synod's own work", () => {
     expect(kindsOf(view)).toEqual(['applyPlan', 'abandonChange']);
   });
 });
+
+it('puts disks that hang together before the problem of a single node', () => {
+  const { health, wayOut } = viewOf([{ isDiskHanging: true }, frozen, { isDiskHanging: true }]);
+  expect(health.headline).toContain('node-1 and node-3 have a hanging disk');
+  expect(wayOut?.nextStep).toContain('have in common');
+});
