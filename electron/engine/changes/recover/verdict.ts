@@ -77,7 +77,10 @@ function isFit({ member, trouble, isWritable }: FoundNode, without: readonly str
   return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
 }
 
-function mayGoOn(node: FoundNode, { nodes, without }: RecoveryFacts): boolean {
+function mayGoOn(node: FoundNode, { nodes, without, status }: RecoveryFacts): boolean {
+  // An interrupted replacement has not yet deleted the removed node whose ports this node is meant to take.
+  const lacksPorts = status.leaving.some((old) => !old.former && sharesPort(old, node.member));
+  if (lacksPorts && node.disks.length === 0 && nodes.some((one) => one !== node && isFit(one, without))) return false;
   // The data of a former member may be all that is left of some writes. It returns only if no member can go on.
   const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
   return isNeeded && isFit(node, without);
