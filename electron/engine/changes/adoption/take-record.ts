@@ -148,6 +148,7 @@ function keepCluster(
     duties,
     origin: before?.origin ?? 'operator',
     lifecycle: lifecycleAfter(record),
+    wasProvisioned: record.progress?.lifecycle === 'provisioned' || record.progress?.wasProvisioned,
   });
   for (const { nodeId } of store.listNodes(clusterId)) if (!hostIds.has(nodeId)) store.removeMember(nodeId);
   const hostNames = new Map<string, string | undefined>();

@@ -46,6 +46,7 @@ const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 /** What the writing console knows beside the desired state. 0.5.0 and earlier releases ignore it, and write none. */
 const progressSchema = z.object({
   lifecycle: storedClusterSchema.shape.lifecycle,
+  wasProvisioned: storedClusterSchema.shape.wasProvisioned,
   /** Without their finished steps, because the record is not written after each step. */
   unfinished: z.array(
     unfinishedChangeSchema.pick({ kind: true, title: true, order: true, skipsDone: true, atUnixMs: true }),

@@ -17,7 +17,7 @@ export async function progressOf(
   cluster: StoredCluster,
   { change, endsOrder, at }: Pick<ClaimRequest, 'change' | 'endsOrder'> & { at: 'beginning' | 'work' | 'success' },
 ): Promise<RecordedProgress> {
-  const { lifecycle, clusterId } = cluster;
+  const { lifecycle, wasProvisioned, clusterId } = cluster;
   // Damaged secrets must not keep an unrelated change from being recorded.
   const duties = await dutiesOf(keysOf(clusterId).dir, cluster).catch(() => null);
   const stored = unfinishedChangesOf(store, clusterId, clock());
@@ -28,5 +28,11 @@ export async function progressOf(
     success: endsOrder ? [] : others.filter(({ skipsDone }) => !skipsDone),
   }[at];
   const { leftOut } = readNotes(keysOf(clusterId).dir);
-  return { lifecycle, unfinished, leftOut, ...(duties && { duties: digestOfDuties(duties) }) };
+  return {
+    lifecycle,
+    ...(wasProvisioned && { wasProvisioned }),
+    unfinished,
+    leftOut,
+    ...(duties && { duties: digestOfDuties(duties) }),
+  };
 }

@@ -143,10 +143,11 @@ export class FleetStore {
     });
   }
 
-  /** Derives `wasProvisioned`. */
+  /** Derives `wasProvisioned`, unless it is given. */
   putCluster(given: StoredCluster): void {
-    const before = given.lifecycle === 'provisioned' ? null : this.getCluster(given.clusterId);
-    const cluster = { ...given, wasProvisioned: before?.lifecycle === 'provisioned' || before?.wasProvisioned };
+    const before = this.getCluster(given.clusterId);
+    const wasProvisioned = given.wasProvisioned || before?.lifecycle === 'provisioned' || before?.wasProvisioned;
+    const cluster = { ...given, wasProvisioned: given.lifecycle === 'provisioned' ? undefined : wasProvisioned };
     this.#write(
       `INSERT INTO clusters (cluster_id, name, doc) VALUES (?, ?, ?)
        ON CONFLICT (cluster_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,

@@ -56,6 +56,10 @@ test('a restore that is killed while it sends its audit entry counts as finished
   expect(await seeds.run({ seed: 700_327, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
-test('recovered nodes keep waiting when a second recovery stops one of the returned majority', options, async () => {
-  expect(await seeds.run({ seed: 1_000_303, count: 1 })).toMatchObject([{ violation: null }]);
+test.for([
+  ['recovered nodes keep waiting when a second recovery stops one of the returned majority', 1_000_303],
+  ['a recovery leaves out a replacement whose ports the removed node still has', 1_000_882],
+  ['a new console tells an interrupted change from an interrupted creation', 1_000_984],
+] as const)('%s', options, async ([, seed]) => {
+  expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
