@@ -30,7 +30,8 @@ it.each(recordNames())('%s', (name) => {
       expect.objectContaining(explains ? { ...right, explains } : right),
     );
   expect(falseReasons(before), 'no wrong cause is added').toEqual(expect.arrayContaining(falseReasons(causes)));
-  if (before[0] && isTrue(before[0])) expect(causes[0], 'the main cause stays right').toSatisfy(isTrue);
+  const isMainRight = (all: IncidentRecord['found']) => all.slice(0, 1).some(isTrue);
+  expect(isMainRight(causes) || !isMainRight(before), 'the main cause stays right').toBe(true);
 
   const seconds = [...liveSecondsOf(facts)];
   const diagnoses = seconds.flatMap(({ status }) => verdictOf(status).findings.flatMap((one) => one.diagnosis ?? []));
@@ -43,7 +44,8 @@ it.each(recordNames())('%s', (name) => {
   for (const { name: cause, nodes } of diagnoses) {
     const blamed = causes.flatMap((one) => (one.cause === cause ? one.nodeIds : []));
     const { nodeId } = facts.nodes.find(({ memberSlot }) => memberSlot === nodes[0]?.memberSlot) ?? {};
-    if (nodes.length === 1 && blamed.length > 0) expect(blamed, `the node with ${cause}`).toContain(nodeId);
+    if (nodes.length !== 1 || blamed.length === 0) continue;
+    expect(blamed, `the node with ${cause}`).toContain(nodeId);
   }
   for (const { cause } of truths.filter((one) => PLAIN.has(one.cause))) {
     expect(ofStatus).toContain(cause);
