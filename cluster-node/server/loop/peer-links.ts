@@ -75,7 +75,7 @@ export interface PeerLinksParts {
 }
 
 export class PeerLinks {
-  readonly pathFlaws = new RecentPathFlaws();
+  readonly #pathFlaws = new RecentPathFlaws();
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
@@ -127,10 +127,19 @@ export class PeerLinks {
       onUnresolved: (member, error) => this.#onUnresolved(member, error),
       onFlaw: (memberSlot, flaw, reason) => {
         const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
-        this.pathFlaws.record(memberSlot, flaw, performance.now());
+        this.#pathFlaws.record(memberSlot, flaw, performance.now());
         parts.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
       },
     });
+  }
+
+  /** What the node's samples report about its links. */
+  sampleSources() {
+    return {
+      isConnected: (member: number) => this.transport.isConnected(member),
+      refusalOf: (member: number) => this.transport.refusalOf(member),
+      pathFlaws: this.#pathFlaws.at(performance.now()),
+    };
   }
 
   /** The recovery that began this generation was not needed after all, and can still be abandoned. */
