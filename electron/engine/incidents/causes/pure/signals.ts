@@ -57,6 +57,8 @@ export const signals = [
     ['refusedHandshakes', 'Refused connections', 'perSecond', 0.3],
     ['rejectedCalls', 'Rejected requests', 'perSecond', 0.2],
     ['limitedCalls', 'Requests refused by a limit', 'perSecond', 0.2],
+    ['delayedCalls', 'Requests delayed by a limit', 'perSecond', 0.2],
+    ['oversizedTransactions', 'Transactions with too many operations', 'perSecond', 0.1],
     ['failedComparisons', 'Failed comparisons', 'perSecond', 0.5],
     ['emptyReads', 'Reads that found no key', 'perSecond', 0.5],
     ['lockWaitSeconds', 'Requests waiting for a lock', 'waiting', 0.2],
