@@ -63,7 +63,7 @@ export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: 
       first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
     ),
   );
-  const all = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts)].filter(
+  const all: Effect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts)].filter(
     (effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)),
   );
   const byText = Map.groupBy(all, ({ text }) => text);

@@ -10,7 +10,7 @@ import { deletionInWords, deletionsIn } from '../deletions.ts';
 import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
 import type { IndexedFacts, Sample } from '../facts.ts';
 import { during, endingAt, lengthOf, periodOf, widened } from '../periods.ts';
-import { type Figure, highest, median, total } from '../statistics.ts';
+import { type Figure, highest, median, total, usual } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
 const NOISE_MS = 100;
@@ -102,8 +102,9 @@ export const clientNetwork: Cause = {
       const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
       if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
       const abandoned = rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
+      // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
       const served = (period: Period) =>
-        total(facts.nodes, ({ samples }) => median(during(samples, period), (one) => one.okCalls));
+        total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
       if (abandoned < 2 && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
       const broken = total(rise.parts, (one) => one.brokenConnections);
       if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
