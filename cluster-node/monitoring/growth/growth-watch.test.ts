@@ -87,4 +87,6 @@ test('keeps warning after an upgrade from a release that did not record its back
     watch.take({ ...sampleAt(49 + hour), deletableBackupBytes: 1000 }, hour * HOUR_MS),
   );
   expect(new Set(found.map((growth) => growth?.disk?.bytesPerDay))).toEqual(new Set([480]));
+  // The backups still take up space.
+  expect(found.at(-1)?.disk?.fullInMs).toBe(191 * HOUR_MS);
 });

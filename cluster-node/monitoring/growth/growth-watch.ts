@@ -77,7 +77,7 @@ export class GrowthWatch {
     const { quota, disk } = this.#judged?.growth ?? {};
     const ofQuota = { limitBytes: quotaBytes ?? Infinity, isWarned: quota !== undefined, retentionMs };
     const ofDisk = { limitBytes: diskBytes ?? Infinity, isWarned: disk !== undefined };
-    const diskHours = withoutBackups(hoursOf('diskUsedRatio', diskBytes ?? 0), hoursOf('deletableBackupBytes', 1));
+    const diskHours = withConstantBackups(hoursOf('diskUsedRatio', diskBytes ?? 0), hoursOf('deletableBackupBytes', 1));
     return {
       quota: steadyGrowth(hoursOf('storeBytes', 1), ofQuota),
       disk: steadyGrowth(diskHours, ofDisk),
@@ -94,11 +94,15 @@ export class GrowthWatch {
   }
 }
 
-/** Backups that the node deletes to make room cannot fill its disk. Both lists have one value per hour, newest first. */
-function withoutBackups(usedBytes: readonly (number | null)[], backupBytes: readonly (number | null)[]) {
+/**
+ * The usage as if the backups had always had their present size. Their growth ends with the retention, or when space is
+ * short. Both lists have one value per hour, newest first.
+ */
+function withConstantBackups(usedBytes: readonly (number | null)[], backupBytes: readonly (number | null)[]) {
   // Earlier releases do not record the backups. With 0 for them, an upgrade would pass for a cleanup, which delays warnings.
   const oldestKnown = backupBytes.findLast((bytes) => bytes !== null) ?? 0;
-  return usedBytes.map((bytes, ago) => (bytes === null ? null : bytes - (backupBytes[ago] ?? oldestKnown)));
+  const present = backupBytes.find((bytes) => bytes !== null) ?? 0;
+  return usedBytes.map((bytes, ago) => (bytes === null ? null : bytes - (backupBytes[ago] ?? oldestKnown) + present));
 }
 
 /** Counts whole hours of the wall clock, to which the record's samples are aligned. */
