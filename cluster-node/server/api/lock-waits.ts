@@ -24,6 +24,8 @@ interface Wait {
   /** The lock's name and a slash. */
   readonly folder: string;
   readonly prefix: string;
+  /** False: it may be a holder that watches its own key. */
+  isQueued: boolean;
 }
 
 export class LockWaits {
@@ -35,16 +37,16 @@ export class LockWaits {
     this.#port = port;
   }
 
-  begin(who: KeyedClient, name: Uint8Array): EndWait {
+  begin(who: KeyedClient, name: Uint8Array, { isQueued } = { isQueued: true }): EndWait {
     const { meter } = this.#port;
     const folder = `${keyText(name)}/`;
-    const wait = { who, folder, prefix: prefixOfKey(Buffer.from(folder, 'latin1')) };
+    const wait = { who, folder, prefix: prefixOfKey(Buffer.from(folder, 'latin1')), isQueued };
     this.#waits.add(wait);
     meter.everySecond.add(this.#sample);
     return (isAbandoned) => {
       if (!this.#waits.delete(wait) || !isAbandoned) return;
-      meter.onEvent('abandonedLockWaits', wait);
-      this.#noteHolder(wait);
+      const hasQueue = this.#noteHolder(wait, wait.isQueued ? 1 : 2);
+      if (hasQueue || wait.isQueued) meter.onEvent('abandonedLockWaits', wait);
     };
   }
 
@@ -55,7 +57,7 @@ export class LockWaits {
     const ref = keys.latest(key);
     if (!isLockKey(this.#port, ref)) return null;
     const createRevision = keys.versions.createRevision(ref);
-    const end = this.begin(who, key.subarray(0, keyText(key).lastIndexOf('/')));
+    const end = this.begin(who, key.subarray(0, keyText(key).lastIndexOf('/')), { isQueued: false });
     return () => {
       const now = this.#port.machine.keys;
       const ahead = now.latest(key);
@@ -67,7 +69,10 @@ export class LockWaits {
     this.#keysLeft = MAX_KEYS_PER_SECOND;
     for (const same of Map.groupBy(this.#waits, ({ folder }) => folder).values())
       if (same[0] && this.#noteHolder(same[0], 2))
-        for (const wait of same) this.#port.meter.onEvent('lockWaitSeconds', wait);
+        for (const wait of same) {
+          wait.isQueued = true;
+          this.#port.meter.onEvent('lockWaitSeconds', wait);
+        }
   };
 
   /** False if the queue is shorter than `minKeys`, as when a holder watches its own key. */

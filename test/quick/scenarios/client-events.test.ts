@@ -59,6 +59,7 @@ test.for([
     expected: ['busyLocks jobs/ 1', 'deletedKeys jobs/ 1', 'lockWaitSeconds jobs/ 1'],
   },
   { who: 'holds the lock itself', leases: [1], isReleased: true, expected: ['deletedKeys jobs/ 1'] },
+  { who: 'stops watching its own lock', leases: [1], expected: [] },
   { who: 'stands for election', leases: [1, 2], value: btoa('me'), expected: [] },
 ])('a client that watches the first key of a queue and $who', async ({ leases, value, isReleased, expected }) => {
   const first = { key: btoa('jobs/'), range_end: btoa('jobs0'), limit: 1, sort_target: 'CREATE', sort_order: 'ASCEND' };
