@@ -54,8 +54,9 @@ test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
     { ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' },
   ];
   set({ hasQuorum: 0, commitP99Ms: 1800 }, 30, 34);
-  const { report } = explain(facts);
+  const { report, causes } = explain(facts);
   expect(report?.cause).toBe('A client kept a lock');
+  expect(causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients', 'revokeLeases']);
   expect(report?.clients).toMatchObject([{ client: 'shop at 10.0.0.7', lockWaitSeconds: 20 }]);
   expect(JSON.stringify(withoutKeyNames(withoutClientNames(facts)))).not.toMatch(/billing|shop|jobs/);
 });

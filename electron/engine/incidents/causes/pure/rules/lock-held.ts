@@ -46,7 +46,8 @@ export const lockHeld: Cause = {
           harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients },
           evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
           advice: advice(
-            `Check whether ${client} is still making progress. If it hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
+            `Check whether ${client} is still making progress. A primary keeps its lock on purpose while a standby waits. If the client hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
+            { kind: 'showClients' },
             { kind: 'revokeLeases', client },
           ),
         };
