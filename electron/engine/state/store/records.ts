@@ -278,7 +278,10 @@ export function endpointOf(member: NodeAddresses & { clientPort: number }): stri
   return `https://${clientEndpointOf(member)}`;
 }
 
-export function sharesPort(one: StoredMember, other: StoredMember): boolean {
+export function sharesPort(
+  one: Pick<StoredMember, 'hostId' | 'peerPort' | 'clientPort'>,
+  other: StoredMember,
+): boolean {
   const ports = new Set([one.peerPort, one.clientPort]);
   return one.hostId === other.hostId && (ports.has(other.peerPort) || ports.has(other.clientPort));
 }
