@@ -117,10 +117,17 @@ async function checkConsent({ parts, run, consent }: ClusterWork, member: Stored
     // The members were compared at the start. Since then, only this operation has changed them.
     return changesSince({ ...consent, members: facts.members }, facts, now);
   };
+  // The audit log has another console's stop before the samples or the leader show it.
+  const sinceUnixMs = parts.nodes.clock();
+  const isStopUnseen = ({ members, stops }: ClusterStatus) =>
+    members.some(
+      ({ nodeId, observation }) =>
+        stops?.has(nodeId) && consent.serving.includes(nodeId) && (observation?.observedAtUnixMs ?? 0) <= sinceUnixMs,
+    );
   const status = await awaitReports(
     parts.nodes,
     { clusterId, signal: run.signal },
-    (now) => changesIn(now).length === 0,
+    (now) => changesIn(now).length === 0 && !isStopUnseen(now),
   );
   if (changesIn(status).length > 0) throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
 }

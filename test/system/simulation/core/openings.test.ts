@@ -60,6 +60,7 @@ test.for([
   ['recovered nodes keep waiting when a second recovery stops one of the returned majority', 1_000_303],
   ['a recovery leaves out a replacement whose ports the removed node still has', 1_000_882],
   ['a new console tells an interrupted change from an interrupted creation', 1_000_984],
+  ['a removal sees that another console has just stopped a node', 1_001_553],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
