@@ -15,12 +15,12 @@ afterEach(() => void vi.useRealTimers());
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
 /** The limit on "shop" begins with the tokens of one second. About 150 small requests can wait. */
-function limitedTo(rate: number) {
+function limitedTo(rate: number, port: object = {}) {
   const meter = new ClientMeter();
   const limits = new ClientLimits(meter.nowMs, () => {});
   const order = { client: 'shop', rate, ttlMs: 600_000, version: 1 };
   limits.set(order);
-  const gate = new LimitGate({ port: {} as NodePort, limits, maxDelayedBytes: 160 * 16_384, idleLatencyMs: () => 0 });
+  const gate = new LimitGate({ port: port as NodePort, limits, maxDelayedBytes: 160 * 16_384, idleLatencyMs: () => 0 });
   const method = new MethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
   const served: string[] = [];
   const errors: string[] = [];
@@ -142,4 +142,33 @@ test('a node that stops sends the waiting requests to another node', async () =>
   gate.close();
   await pass(0);
   expect(errors).toEqual(['there is no connection available']);
+});
+
+/** The blocked client revokes 100 leases once a second, for five seconds. No revocation removes its lease. */
+async function revokeRepeatedly(lease: object | undefined) {
+  const readBarrier = vi.fn<NodePort['readBarrier']>(() => Promise.resolve());
+  const { gate, meter } = limitedTo(0, { readBarrier, machine: { leases: { get: () => lease } } });
+  const method = new MethodMeter('/etcdserverpb.Lease/LeaseRevoke', { type: 'unary', isTimed: true });
+  const who = { key: 'shop', client: { address: '10.0.0.1', certificate: 'shop', user: null } };
+  const serve = vi.fn<(request: Uint8Array) => Uint8Array>((request) => request);
+  for (let second = 0; second < 5; second++) {
+    const answers = Array.from({ length: 100 }, (_, at) => {
+      const call = {
+        counted: new CountedCall(meter, method, who),
+        caller: { isPatient: true },
+        timeoutMs: 500,
+      } as Call;
+      return gate.unary(serve, pb.LeaseRevokeRequest.encode({ ID: BigInt(at + 1) }).finish(), call);
+    });
+    await Promise.all([Promise.allSettled(answers), pass(1000)]);
+  }
+  return { barriers: readBarrier.mock.calls.length, served: serve.mock.calls.length };
+}
+
+test('removals of what a client does not hold share their read barriers', async () => {
+  expect(await revokeRepeatedly(undefined)).toEqual({ barriers: 5, served: 0 });
+});
+
+test('after three attempts each, failing releases share one retry per second', async () => {
+  expect(await revokeRepeatedly({ grantor: {} })).toEqual({ barriers: 0, served: 302 });
 });

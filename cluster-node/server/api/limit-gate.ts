@@ -23,7 +23,11 @@ const RUN_MS = 500;
 /** The least that a waiting request is charged, which bounds their number. */
 const MIN_WAITER_BYTES = 16 * 1024;
 /** A release that keeps failing, for example on its comparison, would otherwise be an unlimited write. */
-const RELEASE_ATTEMPTS = { max: 3, perMs: 1000 };
+const ATTEMPTS_PER_KEY = { max: 3, perMs: 60_000 };
+/** For all keys that have used up their attempts, so that they can still be released. */
+const RETRIES_PER_CLIENT = { max: 1, perMs: 1000 };
+/** Requests that may be releases share their read barriers, which the limit does not cover. */
+const BARRIER_INTERVAL_MS = 50;
 
 interface GateParts {
   readonly port: NodePort;
@@ -44,7 +48,10 @@ interface LimitedCall {
 export class LimitGate {
   readonly #parts: GateParts;
   readonly #queue: LimitQueue;
-  #attempts = { sinceMs: -Infinity, byId: new Map<string, number>() };
+  readonly #attempts = new Allowance(ATTEMPTS_PER_KEY);
+  readonly #retries = new Allowance(RETRIES_PER_CLIENT);
+  /** Invariant: these have not begun, so they cover every write that precedes a request which joins them. */
+  readonly #nextBarriers = new Map<Caller['isPatient'], Promise<void>>();
 
   constructor(parts: GateParts) {
     this.#parts = parts;
@@ -145,19 +152,46 @@ export class LimitGate {
     let found = find();
     if (found.length < removes.length || !areHeld(found)) {
       // The client may have taken the lock through another node, and this node may not have applied that yet.
-      await port.readBarrier(Math.min(CATCH_UP_MS, deadlineMs - performance.now()), caller).catch(explain);
+      await this.#catchUp(caller).catch(explain);
+      if (performance.now() >= deadlineMs) return false;
       found = find();
     }
-    return areHeld(found) && found.every(({ id }) => this.#countAttempt(`${counted.who.key} ${id}`));
+    const { key } = counted.who;
+    return areHeld(found) && (found.every(({ id }) => this.#attempts.take(`${key} ${id}`)) || this.#retries.take(key));
   }
 
-  /** Returns false if there have been too many. */
-  #countAttempt(id: string): boolean {
-    const nowMs = performance.now();
-    if (nowMs - this.#attempts.sinceMs >= RELEASE_ATTEMPTS.perMs) this.#attempts = { sinceMs: nowMs, byId: new Map() };
-    const attempts = (this.#attempts.byId.get(id) ?? 0) + 1;
-    this.#attempts.byId.set(id, attempts);
-    return attempts <= RELEASE_ATTEMPTS.max;
+  #catchUp({ isPatient }: Caller): Promise<void> {
+    const barrier =
+      this.#nextBarriers.get(isPatient) ??
+      new Promise<void>((resolve) => {
+        setTimeout(resolve, BARRIER_INTERVAL_MS).unref();
+      }).then(() => {
+        this.#nextBarriers.delete(isPatient);
+        return this.#parts.port.readBarrier(CATCH_UP_MS, { isPatient });
+      });
+    this.#nextBarriers.set(isPatient, barrier);
+    return barrier;
+  }
+}
+
+/** Allows each ID `max` uses in each interval. */
+class Allowance {
+  readonly #rate: typeof ATTEMPTS_PER_KEY;
+  readonly #used = new Map<string, number>();
+  #sinceMs = -Infinity;
+
+  constructor(rate: typeof ATTEMPTS_PER_KEY) {
+    this.#rate = rate;
+  }
+
+  take(id: string): boolean {
+    if (performance.now() - this.#sinceMs >= this.#rate.perMs) {
+      this.#sinceMs = performance.now();
+      this.#used.clear();
+    }
+    const used = (this.#used.get(id) ?? 0) + 1;
+    this.#used.set(id, used);
+    return used <= this.#rate.max;
   }
 }
 
