@@ -79,3 +79,11 @@ test.each([
   for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
   expect(summaryOf(explain(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
+
+test('the summary shows what changed even if the advice fills the screen', () => {
+  calmDown();
+  suffer([1], { commitP99Ms: 2000, fsyncP50Ms: 1900 });
+  const explanation = explain(facts);
+  const causes = explanation.causes.map((one) => ({ ...one, nextStep: 'Check the disk. '.repeat(100) }));
+  expect(summaryOf({ ...explanation, causes })).toContain('What changed');
+});

@@ -11,7 +11,7 @@ const MORE = 'For all evidence, other findings and the causes that were ruled ou
 const MORE_STEPS = 'There are more steps than fit here. To list all of them: --details';
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
-/** The title, the main cause and its next step are always shown. The rest is added while it fits. `incidents`: the cluster's. */
+/** The title, the main cause, its next step and the main change are always shown. The rest is added while it fits. `incidents`: the cluster's. */
 export function summaryOf(
   explanation: Explanation,
   incidents: readonly Pick<Incident, 'beganAtUnixMs' | 'endedAtUnixMs'>[] = [],
@@ -30,7 +30,7 @@ export function summaryOf(
     Clients: [] as string[],
     Causes: causes.slice(0, 1),
     'What to do': steps[0] ?? [],
-    'What changed': [] as string[],
+    'What changed': changes.slice(0, 1),
     'Also in this period': [] as string[],
     Timeline: [] as string[],
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
@@ -48,10 +48,9 @@ export function summaryOf(
     const rows = lines().reduce((sum, { length }) => sum + Math.ceil(length / SCREEN.columns), 0);
     if (rows > SCREEN.rows) shown[title] = before;
   };
-  add('Effect', figures.slice(0, 2).map(figureLine));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
-  add('What changed', changes.slice(0, 1));
+  add('Effect', figures.slice(0, 2).map(figureLine));
   for (const cause of causes) add('Causes', [cause]);
   // A mass deletion is only in the timeline.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
