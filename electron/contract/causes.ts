@@ -43,6 +43,8 @@ export const nodeRecordingSchema = z.object({
       shortage: shortageSchema.optional(),
       alarms: z.array(alarmSchema),
       writePendingMs: z.number().nullable(),
+      /** Only while a write is pending: the status says that the cluster commits. */
+      isCommitting: z.boolean().optional(),
       isDiskReadOnly: z.boolean(),
       certificatesExpireAtUnixMs: z.number().nullable(),
     })

@@ -120,7 +120,8 @@ function onPathsWith(wanted: LinkFlaw, text: string): Condition['rule'] {
     );
     const isCurrent = ({ agoMs, isSilent }: (typeof links)[number]) =>
       isSilent ? agoMs <= 2 * LINK_FLAW_AGAIN_MS : wanted === 'corrupted' && agoMs <= CORRUPTION.maxGapMs;
-    const isChance = wanted === 'corrupted' && links.length < CORRUPTION.minFindings;
+    // Random loss also stalls a handshake now and then, but its link recovers.
+    const isChance = (wanted === 'corrupted' ? links : links.filter(isCurrent)).length < CORRUPTION.minFindings;
     // A node cannot tell an injected fault from a real one.
     if (isChance || !links.some(isCurrent) || faults.length > 0) return null;
     // A node that knows only its own links would always blame itself.

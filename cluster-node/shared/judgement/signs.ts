@@ -39,8 +39,10 @@ export function signOfCut(node: NodeEvidence, { nodes }: Situation): Occurrence[
 
 /** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
 export function signsOfSlowDisks({ nodes }: Situation): Sign<NodeEvidence>[] {
+  // Healthy disks have a slow sync now and then, which does not compare with a hang.
+  const slowMs = nodes.some(({ isDiskHanging }) => isDiskHanging) ? STALLED_SYNC_MS : SLOW_SYNC_MS;
   const isSlow = ({ syncWaitMs = 0, lastSyncMs = 0, pauseMs = 0 }: NodeEvidence) =>
-    syncWaitMs - pauseMs >= STALLED_SYNC_MS || lastSyncMs - pauseMs >= SLOW_SYNC_MS;
+    syncWaitMs - pauseMs >= STALLED_SYNC_MS || lastSyncMs - pauseMs >= slowMs;
   return nodes
     .filter((node) => node.report?.votes && isSlow(node))
     .map((node) => ({ name: 'slowDisk', nodes: [node] }));

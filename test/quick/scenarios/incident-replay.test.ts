@@ -19,6 +19,9 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
   'quotaReached',
 ]);
 
+/** What really happened besides a trial's trouble, without explaining its effect. */
+const SIDE_EVENTS: Readonly<Record<string, CauseName>> = { fullDisk: 'alarmRaised', peerCertificate: 'stopped' };
+
 it.each(recordNames())('%s', (name) => {
   const { facts, truths, found: before } = readRecord(name);
   const causes = explain(facts).causes.map(({ cause, nodeIds, explains = false }) => ({ cause, nodeIds, explains }));
@@ -37,7 +40,10 @@ it.each(recordNames())('%s', (name) => {
   const diagnoses = seconds.flatMap(({ status }) => verdictOf(status).findings.flatMap((one) => one.diagnosis ?? []));
   const ofStatus = new Set(diagnoses.map((one) => one.name));
   const ofAlerts = new Set(seconds.flatMap(({ alerts }) => alerts.flatMap(({ advice }) => advice?.cause ?? [])));
-  const ofPostMortem = causes.map(({ cause }) => cause);
+  // Of two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
+  const ofPostMortem = causes
+    .filter((one) => one.explains || isTrue(one) || one.cause === SIDE_EVENTS[name])
+    .map(({ cause }) => cause);
   expect(ofPostMortem, 'the status agrees').toEqual(expect.arrayContaining([...ofStatus]));
   expect(ofPostMortem, 'the alerts agree').toEqual(expect.arrayContaining([...ofAlerts]));
 
@@ -51,4 +57,8 @@ it.each(recordNames())('%s', (name) => {
     expect(ofStatus).toContain(cause);
     expect(ofAlerts).toContain(cause);
   }
+});
+
+it('does not take random loss for a wrong MTU', () => {
+  expect(explain(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
 });

@@ -35,10 +35,9 @@ export function adviceOnDemand(demand: Demand = { resource: 'requests' }): Step 
   const [, setting] = resources[demand.resource];
   const more = setting ? provideMore(setting, demand) : [];
   const isApiServer = selectsApiServer(demand.client ?? '', demand.apiServers ?? []);
-  const steps =
-    demand.isLeak && !isApiServer
-      ? [[`Most connections of ${demand.client} are unused.`] as Step, ...useLess(demand), ...more]
-      : [...more, ...(isApiServer ? useLessInKubernetes(demand) : useLess(demand))];
+  const steps: Step[] = isApiServer
+    ? [...more, ...useLessInKubernetes(demand)]
+    : [...(demand.isLeak ? [useLess(demand), ...more] : [...more, useLess(demand)]), ...lastResort(demand)];
   const remedies = new Set([...steps.flatMap(([, some = []]) => some), 'showClients' as const]);
   const runbook = setting === 'quotaBytes' ? 'quota-reached' : 'clients-not-served';
   return [steps.map(([text]) => text).join(' '), [...remedies], runbook];
@@ -53,17 +52,22 @@ function provideMore(setting: keyof Capacities, { settings, crowdedHosts }: Dema
   return [[`${raises[setting]} and apply the plan.`, [{ kind, setting, ...(value && { value }) }, 'applyPlan']]];
 }
 
-function useLess({ resource, client, rate = 0, fix = resources[resource][0] }: Demand): Step[] {
+function useLess({ resource, client, isLeak, rate = 0, fix = resources[resource][0] }: Demand): Step {
+  if (client !== undefined && rate > 0)
+    return [`Limit ${client}. Then ${fix}.`, [{ kind: 'limitClient', client, rate }]];
   const unknown = resources[resource][1]
     ? 'To use less, find the client and'
     : 'The responsible client is unknown. Find it and';
-  const repair: Step = [`${resource === 'keys' ? 'Otherwise,' : client ? `To fix ${client},` : unknown} ${fix}.`];
-  if (client === undefined) return [repair];
+  const repair = `${resource === 'keys' ? 'Otherwise,' : client ? `To fix ${client},` : unknown} ${fix}.`;
+  return [isLeak ? `Most connections of ${client} are unused. ${repair}` : repair, ['showClients']];
+}
+
+function lastResort({ resource, client, rate = 0 }: Demand): Step[] {
+  if (client === undefined || rate > 0) return [];
   const limit = { kind: 'limitClient', client, rate } as const;
-  if (rate > 0) return [[`Limit ${client}. Then ${fix}.`, [limit]]];
   const block = `As a last resort, block ${client}, which also stops its working instances`;
-  if (resource !== 'leases') return [repair, [`${block}.`, [limit]]];
-  return [repair, [`${block}, and revoke its leases.`, [limit, { kind: 'revokeLeases', client }]]];
+  if (resource !== 'leases') return [[`${block}.`, [limit]]];
+  return [[`${block}, and revoke its leases.`, [limit, { kind: 'revokeLeases', client }]]];
 }
 
 function useLessInKubernetes({ client, resource }: Demand): Step[] {

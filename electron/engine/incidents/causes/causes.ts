@@ -1,5 +1,6 @@
 /** Gathers the facts of a period from the hosts and from this console. */
 import { capacitiesSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { isCommitting } from '../../../../cluster-node/shared/judgement/signs.ts';
 import { sayAuthor } from '../../../contract/authors.ts';
 import type { ExplainQuestion, Facts, NodeRecording } from '../../../contract/causes.ts';
 import { clusterKeysViewSchema } from '../../../contract/certificates.ts';
@@ -8,6 +9,7 @@ import { brokenPathsOf } from '../../monitoring/health/broken-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
 import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
+import { verdictOf } from '../../monitoring/status/verdict.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { actsWithin } from './pure/acts.ts';
 import { AFTER_MS, BEFORE_MS } from './pure/facts.ts';
@@ -24,7 +26,14 @@ export async function gatherFacts(
   reading: Pick<RecordingsRequest, 'withTraffic' | 'withFindings' | 'problems'> = { withTraffic: true },
 ): Promise<Facts> {
   const { store, ledger, incidents, dates } = parts;
-  const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs, settings = {} } = store.cluster(clusterId);
+  const {
+    name,
+    createdAtUnixMs,
+    heartbeatMs,
+    electionTimeoutMs,
+    settings = {},
+    lastApplied,
+  } = store.cluster(clusterId);
   const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
   const [recorded] = await Promise.all([
     readRecordings(parts, { ...wider, ...reading }),
@@ -32,7 +41,7 @@ export async function gatherFacts(
   ]);
   const nodes = recorded.map((node) => ({
     ...node,
-    present: presentState(parts, node),
+    present: presentState(parts, clusterId, node),
     isHostReachable: node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= FRESH_MS,
   }));
   // A node may have been stopped long before the period.
@@ -48,7 +57,7 @@ export async function gatherFacts(
     keys: clusterKeysViewSchema.safeParse(dates.keysState(clusterId)).data,
     fromUnixMs,
     toUnixMs,
-    settings: capacitiesSchema.parse(settings),
+    settings: capacitiesSchema.parse(lastApplied?.settings ?? settings),
     heartbeatMs,
     electionTimeoutMs,
     nodes,
@@ -61,7 +70,8 @@ export async function gatherFacts(
 
 /** undefined: the node's process does not run, or its host has not reported lately. */
 function presentState(
-  { observations }: CausesParts,
+  { observations, nodes }: CausesParts,
+  clusterId: string,
   { nodeId, hostId, readAtUnixMs }: NodeRecording,
 ): NodeRecording['present'] {
   const seen = observations.node(nodeId);
@@ -72,6 +82,7 @@ function presentState(
     shortage: seen.service.shortage,
     alarms: seen.sample?.activeAlarms ?? [],
     writePendingMs: seen.sample?.writePendingMs ?? null,
+    isCommitting: seen.sample?.writePendingMs ? isCommitting(verdictOf(nodes.status(clusterId)).situation) : undefined,
     isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
     certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
   };

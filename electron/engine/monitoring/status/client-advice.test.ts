@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { adviceOnDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
 import { earlierReport } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { textOf } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
@@ -52,7 +53,7 @@ const failing = (rate: number) => ({ limits: [{ client: 'shop', rate, remainingM
 it.each<[string, Partial<ServingReport>, number, string]>([
   ['connections in use', connected(121), 128, 'raiseSetting 2048, applyPlan, limitClient'],
   ['connections of unknown use', connected(), 5000, 'raiseSetting 10000, applyPlan, limitClient'],
-  ['leaked connections', connected(1), 128, 'limitClient, raiseSetting 2048, applyPlan'],
+  ['leaked connections', connected(1), 128, 'raiseSetting 2048, applyPlan, limitClient'],
   ['connections at the highest setting', connected(121), 60_000, 'limitClient'],
   ['connections of many clients', full, 128, 'raiseSetting 2048, applyPlan'],
   ['connections of an API server', { ...connected(1), apiServers: [shop] }, 128, 'raiseSetting 2048, applyPlan'],
@@ -68,4 +69,21 @@ it.each<[string, Partial<ServingReport>, number, string]>([
     .flatMap(({ remedies = [] }) => remedies)
     .filter(({ kind }) => kind !== 'showClients' && kind !== 'readRunbook');
   expect(changes.map(({ kind, value = '' }) => `${kind} ${value}`.trim()).join(', ')).toBe(steps);
+});
+
+it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as const)(
+  'offers a block for %s last',
+  (resource) => {
+    const [, remedies = []] = adviceOnDemand({ resource, client: 'shop', isLeak: resource === 'connections' });
+    expect([remedies[0], remedies.at(-1)]).toEqual(['showClients', { kind: 'limitClient', client: 'shop', rate: 0 }]);
+  },
+);
+
+it('does not raise a setting again before it is applied', () => {
+  const serving = { ...earlierReport(false, 1), ...full };
+  const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
+  const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };
+  const cluster = { ...observed.cluster, settings: { maxConnections: 6000 }, lastApplied };
+  const offered = diagnosesOf(clusterStatusOf({ ...observed, cluster })).flatMap(({ remedies = [] }) => remedies);
+  expect(offered.find(({ kind }) => kind === 'raiseSetting')?.value).toBe(6000);
 });

@@ -152,6 +152,8 @@ it('blames a firewall only for a long silence between running nodes that found n
 
 it.each<[string, Change, boolean]>([
   ['are healthy', {}, true],
+  ['had one slow sync', { sample: { fsyncLatency: { p50Ms: 90, p99Ms: 90, count: 1 } } }, true],
+  ['had one stalled sync', { sample: { fsyncLatency: { p50Ms: 900, p99Ms: 900, count: 1 } } }, false],
   ['hang', { isDiskHanging: true }, false],
   ['are slow', { slowSyncMs: 2000 }, false],
   ['have just become slow', { sample: { writePendingMs: 900 } }, false],

@@ -116,7 +116,8 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
 /** The names are those of the member that the alarm is about. */
 const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: ClusterStatus) => Advice>>> = {
   // This must not use the verdict, which itself asks for next steps.
-  memoryShort: ({ cluster }, { evidence: nodes, cluster: { settings = {} } }) => {
+  memoryShort: ({ cluster }, { evidence: nodes, cluster: stored }) => {
+    const { settings = {} } = stored.lastApplied ?? stored;
     const { text, remedies } = adviceOn({ ...signOfQuota({ nodes, settings }), nodes: [] });
     return advice(text, ...inCluster(cluster, remedies));
   },

@@ -25,7 +25,7 @@ function evidenceOf(status: ClusterStatus): Evidence {
     cluster,
     atUnixMs: status.nowUnixMs,
     voters: status.voters,
-    settings: cluster.settings ?? {},
+    settings: (cluster.lastApplied ?? cluster).settings ?? {},
     nodes: status.evidence,
     certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
     backupTrouble: backupAlertIn(members.flatMap(({ sample }) => sample?.backups ?? [])),

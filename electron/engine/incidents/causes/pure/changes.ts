@@ -4,7 +4,7 @@ import type { Period } from '../../../../contract/period.ts';
 import type { Named } from './cause.ts';
 import { clientEventsIn, mainParty } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { during, endingAt, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
 import { type Signal, signals } from './signals.ts';
 import { highest, median, quantile } from './statistics.ts';
 
@@ -17,12 +17,14 @@ const MIN_SCORE = 0.6;
 const STRONG_SCORE = 1.5;
 const MUCH_STRONGER_RATIO = 2.5;
 const RANK = { source: 1, symptom: 0.6, workload: 0.4, onOneNode: 1.25, besideEffect: 0.4 };
+const FREEZE_MS = 1000;
 const MAX_CHANGES = 4;
 
 /** The strongest change of one signal, on the node where it was largest. */
 export interface Shift extends Period {
   readonly signal: Signal;
   readonly node: NodeFacts;
+  readonly baseline: Period;
   readonly before: number;
   readonly score: number;
 }
@@ -70,7 +72,12 @@ function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null 
   }
   const score =
     (best.sum + MIN_SCORE * lengthOf(best)) / Math.max(lengthOf(best), Math.min(SUSTAINED_MS, lengthOf(period)));
-  return best.sum > 0 && score >= MIN_SCORE ? { ...periodOf(best), signal, node, score, before: level(0.5) } : null;
+  if (best.sum <= 0 || score < MIN_SCORE) return null;
+  const [compared = period] = episodesOf(
+    baseline.map(({ step }) => step),
+    Infinity,
+  );
+  return { ...periodOf(best), signal, node, score, baseline: periodOf(compared), before: level(0.5) };
 }
 
 /** The most telling first. If the effect began before the period, so does the comparison. */
@@ -95,13 +102,14 @@ export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
 
 export const isStrong = ({ score }: Pick<Shift, 'score'>) => score >= STRONG_SCORE;
 
+/** Only a lack of CPU is normal on some hosts. */
+export const isLasting = (one: Named) => lengthOf(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
+
 /** How far the signals of a cause moved. A hard fact has no signal, and no change outweighs it. */
 export function scoreOf(one: Named, shifts: readonly Shift[]): number {
   const indicates = ({ causes }: Signal) => causes.includes(one.name);
   if (one.cause.isRoutine) return 0;
-  // A lasting cause may be older than the baseline. Only a lack of CPU is normal on some hosts.
-  const isLasting = lengthOf(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
-  if (one.harm || isLasting || !signals.some(indicates)) return Infinity;
+  if (one.harm || !signals.some(indicates)) return Infinity;
   return highest(shifts, (shift) => (indicates(shift.signal) && overlap(shift, one) ? shift.score : null)) ?? 0;
 }
 
@@ -111,16 +119,22 @@ export function rivalOf(
   reasons: readonly Named[],
   found: readonly Named[],
 ): Shift | undefined {
-  const best = highest(reasons, (one) => scoreOf(one, shifts)) ?? Infinity;
+  const withstands = (one: Named, shift: Shift) => {
+    const score = scoreOf(one, shifts);
+    // A cause that is part of the baseline cannot stand out from it.
+    const isOld = isLasting(one) && sharedMs(one, shift.baseline) >= lengthOf(shift.baseline) / 4;
+    // Only a signal that indicates another cause can put a plain one in doubt. Empty reads do not freeze a node.
+    const isPlain = isStrong({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
+    const isExempt = !one.cause.isRoutine && (isOld || (isPlain && shift.signal.causes.length === 0));
+    return isExempt || score * MUCH_STRONGER_RATIO >= shift.score;
+  };
   const isExplained = (shift: Shift) =>
-    found.some(
-      (one) => sharedMs(one, shift) > lengthOf(shift) / 2 && scoreOf(one, shifts) * MUCH_STRONGER_RATIO >= shift.score,
-    );
+    found.some((one) => sharedMs(one, shift) > lengthOf(shift) / 2 && withstands(one, shift));
   return shifts.find(
     (shift) =>
       shift.signal.role === 'source' &&
       isStrong(shift) &&
-      shift.score > best * MUCH_STRONGER_RATIO &&
+      !reasons.some((one) => withstands(one, shift)) &&
       reasons.some((one) => overlap(one, shift)) &&
       !isExplained(shift),
   );

@@ -6,7 +6,7 @@ import type { Period } from '../../../../contract/period.ts';
 import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
 import { withBurstsFolded } from './bursts.ts';
 import type { Named } from './cause.ts';
-import { isStrong, rivalOf, scoreOf, type Shift, shiftsIn } from './changes.ts';
+import { isLasting, isStrong, rivalOf, scoreOf, type Shift, shiftsIn } from './changes.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
 import { type Effect, effectInWords, effectsOf } from './effect.ts';
@@ -71,7 +71,11 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
   const isIncidental = ({ cause }: Named) => cause.isRoutine && effect === null && hasUnusual;
   const fits = (one: Named) => isCandidate(one) && !isIncidental(one) && coverage.accountsFor(one);
-  const rival = rivalOf(shifts, distinct.filter(fits), distinct);
+  const rival = rivalOf(
+    shifts,
+    distinct.filter(fits),
+    [...distinct, ...all].filter((one) => canExplain(one, null)),
+  );
   const explains = (one: Named) => rival === undefined && fits(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
@@ -147,7 +151,7 @@ function isOrdinary(
     const slowestMs = highest(facts.samples, (sample) => (overlap(sample, one) ? longestWaitMs(sample) : null)) ?? 0;
     if (one.cause.isRoutine) return slowestMs >= NOTICEABLE_MS / 4;
     if (one.name === 'clientsLoad') return lengthOf(one) >= LASTING_LOAD_MS && slowestMs >= NOTICEABLE_MS / 10;
-    return isStrong({ score: scoreOf(one, shifts) });
+    return isLasting(one) || isStrong({ score: scoreOf(one, shifts) });
   };
   return (
     facts.focus === null &&

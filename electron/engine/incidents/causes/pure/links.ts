@@ -42,6 +42,8 @@ const LOOK_BACK_MS = 10_000;
 const RESEND_MS = 150;
 /** A lossy link can stall for a second or two. Only longer silences count as cuts if they follow each other. */
 const OWN_CUT_MS = 3000;
+/** A link is stuck if one silence takes this share of its episode. */
+const STUCK_RATIO = 2 / 3;
 /** A round trip of this length is slow on any link. */
 export const SLOW_TRIP_MS = 250;
 /** A queue fills if the round trip grows by this factor in two samples in a row. */
@@ -198,7 +200,9 @@ function findInterruptions(facts: IndexedFacts) {
     0,
   ).flatMap((group) => {
     const cut = group.parts.filter(isCut);
-    const stuck = large.filter((flaw) => group.parts.some((link) => isSameLink(flaw, link) && overlap(flaw, link)));
+    // Random loss also stalls a handshake, but its links keep recovering. With a wrong MTU, they stay silent.
+    const silent = group.parts.filter((link) => isCut(link) || longestSilenceMs(link) >= lengthOf(link) * STUCK_RATIO);
+    const stuck = large.filter((flaw) => silent.some((link) => isSameLink(flaw, link) && overlap(flaw, link)));
     if (weight(cut) >= weight(group.parts) * COMMON_RATIO) return { ...group, stuck, cut };
     return isCongested(group) ? [] : { ...group, stuck, cut: [] };
   });

@@ -107,3 +107,27 @@ test('a lock is not ruled out by a node that does not count waits', () => {
   set({ abandonedLockWaits: null });
   expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
 });
+
+test('a wait that began long before the period is reported without an effect', () => {
+  const window = count('lockWaitSeconds', 'shop', 1);
+  window.spanMs = 200_000;
+  window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 200, revision: 7, prefix: 'billing/' }];
+  const { sentence, effect } = explain(facts);
+  expect(sentence).toMatch(/jobs.*shop.*standby/);
+  expect(effect).toBeNull();
+});
+
+test.each([
+  [19, 'Not known'],
+  [0, 'Slow disk on node-2'],
+])('beside heavy retransmissions, a disk that is slightly slow from second %i on gives "%s"', (from, cause) => {
+  set({ fsyncP50Ms: 55 }, from, 45);
+  set({ tcpRetransmits: 200, commitP99Ms: 1200 });
+  expect(explain(facts).report?.cause).toBe(cause);
+});
+
+test('a rise in empty reads does not outweigh a short freeze', () => {
+  set({ longestPauseMs: 1500, lateMs: 1500, commitP99Ms: 1500 }, 25, 26);
+  set({ emptyReads: 200 });
+  expect(explain(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
+});

@@ -32,8 +32,8 @@ export const lockHeld: Cause = {
           holder.prefix === undefined
             ? waits
             : total(events, (one) => (one.kind === 'abandonedLockWaits' ? one.count : 0));
-        // A standby waits for as long as the primary lives.
-        if (abandoned === 0 && episode.fromUnixMs < facts.fromUnixMs - STANDBY_MS) return [];
+        // The records cannot distinguish a standby from a patient client behind a stuck lock, so no harm is claimed.
+        const mayBeStandby = abandoned === 0 && episode.fromUnixMs < facts.fromUnixMs - STANDBY_MS;
         const waited = `${mainParty(events).who} ${abandoned > 0 ? `gave up waiting for the lock ${times(abandoned)}` : 'waited for the lock'}`;
         // The release is not recorded, so the hold counts as ongoing until the next wait is overdue.
         const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + lengthOf(episode) / (waits - 1);
@@ -42,8 +42,10 @@ export const lockHeld: Cause = {
           ...(isOngoing && { toUnixMs: facts.nowUnixMs }),
           nodes: [],
           text: `the client ${client} kept the lock${holder.prefix ? ` under "${holder.prefix}"` : ''} that it requested at revision ${holder.revision}`,
-          remark: waited,
-          harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients },
+          remark: mayBeStandby ? `${waited}, which is normal only for a standby` : waited,
+          ...(!mayBeStandby && {
+            harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients },
+          }),
           evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
           advice: advice(
             `Check whether ${client} is still making progress. A primary keeps its lock on purpose while a standby waits. If the client hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,

@@ -118,11 +118,11 @@ test('a narrow link is slow, although its full queue drops packets and stalls a 
 test.each([
   ['are often fast', [1, 400, 800, 1, 2, 600, 1, 1, 400, 1]],
   ['are long but do not climb', [300, 301, 303, 305, 300, 302, 300, 301, 300, 300]],
-])('a link whose round trips %s is not taken for a narrow one', (_, tripsMs) => {
+])('a link whose round trips %s is not taken for a narrow one or a wrong MTU', (_, tripsMs) => {
   stalling(tripsMs);
   expect(named()).toEqual(['linkLossy 3']);
   flawed(1, 3, 'largePackets');
-  expect(named()).toEqual(['largePacketsLost 3']);
+  expect(named()).toEqual(['linkLossy 3']);
 });
 
 test('corrupted packets are no cut, once TLS has found them twice', () => {
@@ -231,4 +231,10 @@ test.each([
   const { report, causes } = explain(facts);
   expect(report?.title === 'Writes through node-1 stopped: db1 is down or unreachable').toBe(isCause);
   expect(causes).toMatchObject([{ cause: 'unheard', explains: isCause }]);
+});
+
+test.each([true, false])('a hanging disk is to be replaced only if the status sees commits: %s', (isCommitting) => {
+  node(2).samples.splice(21);
+  node(2).present = { ...present, writePendingMs: 40_000, isCommitting };
+  expect(explain(facts).causes[0]?.remedies?.some(({ kind }) => kind === 'replaceNode')).toBe(isCommitting);
 });

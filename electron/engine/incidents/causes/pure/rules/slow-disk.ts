@@ -46,7 +46,7 @@ export const slowDisk: Cause = {
     const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
     return facts.nodes.flatMap((node) => [
       ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
-      ...unrecorded(facts, node),
+      ...unrecorded(node),
     ]);
   },
   sign: (facts) =>
@@ -91,7 +91,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
     text: `${node.name}'s disk on ${node.hostName} ${did}`,
     strength:
       isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
-    details: currentHang(facts, node),
+    details: currentHang(node),
     remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
     evidence: [
       inChart(
@@ -110,9 +110,8 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
   };
 }
 
-function currentHang({ nodes }: IndexedFacts, node: NodeFacts): Found['details'] {
-  const isCommitting = nodes.some((other) => other !== node && other.samples.at(-1)?.believedLeader);
-  return hangOf(node) ? { hangs: isCommitting ? 'alone' : 'inOutage' } : {};
+function currentHang(node: NodeFacts): Found['details'] {
+  return hangOf(node) ? { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' } : {};
 }
 
 function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
@@ -127,7 +126,7 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: s
 }
 
 /** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
-function unrecorded(facts: IndexedFacts, node: NodeFacts): Found[] {
+function unrecorded(node: NodeFacts): Found[] {
   const hang = hangOf(node);
   const pending =
     hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALLED_SYNC_MS)
@@ -139,7 +138,7 @@ function unrecorded(facts: IndexedFacts, node: NodeFacts): Found[] {
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
     strength: { stalledMs: lengthOf(episode) },
-    details: currentHang(facts, node),
+    details: currentHang(node),
     evidence: [
       inChart(
         episode,
