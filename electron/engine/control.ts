@@ -117,7 +117,7 @@ export function composeControl(outside: Outside) {
   const follower = new Follower({ ...shared, auditCopies }, () => outside.prompts.isAsking());
   const otherConsoles = (clusterId: string) => follower.otherConsoles(clusterId);
   const fleet = new LiveFleet({ ...shared, health, otherConsoles, probes: outside.probes });
-  const formerWatch = new FormerWatch(shared);
+  const formerWatch = new FormerWatch(shared, follower);
   for (const { clusterId } of store.listClusters()) markInterrupted(store, clusterId);
   recallReturningHosts(shared);
   const scheduled = { ...shared, dutiesOf: (clusterId: string) => storedDuties(shared, clusterId) };

@@ -3,11 +3,13 @@
  * Until then they may be the only cluster there is. It also acts in a console that did not do the recovery: there, a
  * sample of a later generation tells.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../contract/model.ts';
 import { newestServed, sayRival } from '../../monitoring/status/generations.ts';
 import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import type { Follower } from '../adoption/follower.ts';
 import { isOutdated, type Outdated, standDown } from '../generations/stand-down.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { conflictOf, isConflict } from '../runner/conflicts.ts';
@@ -17,13 +19,15 @@ const ignore = () => undefined;
 
 export class FormerWatch {
   readonly #parts: ProvisioningParts;
+  readonly #follower: Follower;
   readonly #closed = new AbortController();
   readonly #stops: readonly (() => void)[];
   /** Both are keyed by node id. */
   readonly #underWay = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
 
-  constructor(parts: ProvisioningParts) {
+  constructor(parts: ProvisioningParts, follower: Follower) {
+    this.#follower = follower;
     this.#parts = parts;
     this.#stops = [
       parts.hosts.onChange((hostId) => this.#look(hostId)),
@@ -58,21 +62,26 @@ export class FormerWatch {
   }
 
   /** The console that began the generation may have been killed before it saw that. */
-  #noteServed(cluster: StoredCluster, generation: number): void {
-    const { operations, seeds, log } = this.#parts;
-    if (!isUnproven(cluster) || generation !== generationOf(cluster) || conflictOf(operations, { cluster })) return;
-    seeds
-      .planted(cluster.clusterId, { isEverywhere: false })
-      .catch((err: unknown) => log.warn({ err }, 'could not record that the generation has served clients'));
+  async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
+    const { store, operations, seeds } = this.#parts;
+    // Samples have only the number, which another console may have used again after abandoning this generation.
+    await this.#follower.follow(clusterId);
+    const cluster = store.getCluster(clusterId);
+    if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;
+    if (this.#follower.otherConsoles(clusterId).behind || conflictOf(operations, { cluster })) return;
+    if (isUnproven(cluster)) await seeds.planted(clusterId, { isEverywhere: false });
   }
 
   #servedOf(cluster: StoredCluster): number {
-    const { store, nodes } = this.#parts;
+    const { store, nodes, log } = this.#parts;
     const samples = store
       .listMembers(cluster.clusterId)
       .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
     const generation = newestServed(cluster, samples);
-    this.#noteServed(cluster, generation);
+    if (isUnproven(cluster) && generation === generationOf(cluster))
+      this.#noteServed(cluster).catch((err: unknown) =>
+        log.warn({ err }, 'could not record that the generation has served clients'),
+      );
     return generation;
   }
 

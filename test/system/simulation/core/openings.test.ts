@@ -61,6 +61,7 @@ test.for([
   ['a recovery leaves out a replacement whose ports the removed node still has', 1_000_882],
   ['a new console tells an interrupted change from an interrupted creation', 1_000_984],
   ['a removal sees that another console has just stopped a node', 1_001_553],
+  ['a console follows a recovery that has the number of an abandoned one', 1_002_017],
 ] as const)('%s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
