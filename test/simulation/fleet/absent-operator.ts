@@ -83,6 +83,7 @@ export class AbsentOperator {
       const [{ found }, { found: adopted }] = await Promise.all([returned.look(), newcomer.look()]);
       // A destroyed cluster may have been created again under its name.
       if (found === null || found.clusterId !== adopted?.clusterId) return null;
+      if (this.#knowsMoreThanHosts(found)) return null;
       const remedy = found.remedies?.find(({ kind }) => kind === 'adoptCluster');
       // Only a person may make a console trust another CA.
       if (remedy !== undefined && this.#authorities !== this.#trustedNow()) {
@@ -101,6 +102,19 @@ export class AbsentOperator {
       difference = `${name}: cy has ${hers[name]}, and ${newcomer.name} has ${his[name]}`;
     }
     return difference;
+  }
+
+  /** Whether she has seen something that neither the record nor a running node can tell a new console. */
+  #knowsMoreThanHosts({ nodes, lifecycle, generationNumber = 1 }: ClusterView): boolean {
+    const world = this.#world;
+    const running = world.nodes.running().map(({ node }) => node.self.nodeId);
+    const logins = world.names.map((name) => world.loginOf(name).address);
+    // The newcomer logs in at the old address, and only the node's files could show that it is the same host.
+    const sawMove =
+      world.hasLostDisk && nodes.some(({ nodeId, address }) => !logins.includes(address) && !running.includes(nodeId));
+    // An interrupted restore or recovery has served, and its nodes were stopped before that was recorded.
+    const sawWrites = this.#keepsWatching && lifecycle === 'incomplete' && generationNumber > 1 && running.length === 0;
+    return sawMove || sawWrites;
   }
 
   async #adopt(authority: string | null): Promise<void> {
