@@ -178,6 +178,6 @@ describe('the quota', () => {
     const begun = ann.apply();
     await ann.reaches('Lock', begun);
     stage.growStore(48 << 20);
-    expect(await ann.failure(begun)).toMatchObject({ kind: 'notServing', nextStep: saying('Raise the quota') });
+    expect(await ann.failure(begun)).toMatchObject({ kind: 'notServing', nextStep: saying('raise the quota') });
   });
 });
