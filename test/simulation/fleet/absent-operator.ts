@@ -107,13 +107,13 @@ export class AbsentOperator {
   /** Whether she has seen something that neither the record nor a running node can tell a new console. */
   #knowsMoreThanHosts({ nodes, lifecycle, generationNumber = 1 }: ClusterView): boolean {
     const world = this.#world;
-    const running = world.nodes.running().map(({ node }) => node.self.nodeId);
-    const logins = world.names.map((name) => world.loginOf(name).address);
+    const running = new Set(world.nodes.running().map(({ node }) => node.self.nodeId));
+    const logins = new Set(world.names.map((name) => world.loginOf(name).address));
     // The newcomer logs in at the old address, and only the node's files could show that it is the same host.
     const sawMove =
-      world.hasLostDisk && nodes.some(({ nodeId, address }) => !logins.includes(address) && !running.includes(nodeId));
+      world.hasLostDisk && nodes.some(({ nodeId, address }) => !logins.has(address) && !running.has(nodeId));
     // An interrupted restore or recovery has served, and its nodes were stopped before that was recorded.
-    const sawWrites = this.#keepsWatching && lifecycle === 'incomplete' && generationNumber > 1 && running.length === 0;
+    const sawWrites = this.#keepsWatching && lifecycle === 'incomplete' && generationNumber > 1 && running.size === 0;
     return sawMove || sawWrites;
   }
 
