@@ -40,7 +40,7 @@ it.each(recordNames())('%s', (name) => {
   const diagnoses = seconds.flatMap(({ status }) => verdictOf(status).findings.flatMap((one) => one.diagnosis ?? []));
   const ofStatus = new Set(diagnoses.map((one) => one.name));
   const ofAlerts = new Set(seconds.flatMap(({ alerts }) => alerts.flatMap(({ advice }) => advice?.cause ?? [])));
-  // Among two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
+  // With two simultaneous troubles, only one may explain the effect. The other counts if it really happened.
   const ofPostMortem = causes
     .filter((one) => one.explains || isTrue(one) || one.cause === SIDE_EVENTS[name])
     .map(({ cause }) => cause);
