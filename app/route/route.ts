@@ -5,8 +5,8 @@
 /** The pages of a cluster: the name of each one's tab, and of its section if the tab has several. */
 export const tabNames = {
   overview: ['Overview'],
+  charts: ['Charts'],
   nodes: ['Nodes', 'Status'],
-  charts: ['Nodes', 'Charts'],
   log: ['Nodes', 'Paxos log'],
   journal: ['Nodes', 'Logs'],
   clients: ['Clients'],

@@ -1,9 +1,11 @@
 import type { ReactNode } from 'react';
 import { cn } from './class-names.ts';
+import { Help } from './help.tsx';
 
-/** A titled panel. `aside` is shown at the right of the title: unit, legend, period. */
+/** A titled panel. `help` explains it on demand. `aside` is shown at the right of the title: buttons, legend, period. */
 export function Card(props: {
   title: string;
+  help?: ReactNode;
   aside?: ReactNode;
   className?: string;
   children: ReactNode;
@@ -15,9 +17,10 @@ export function Card(props: {
       aria-label={props.title}
       data-testid={props.testId}
     >
-      <header className="mb-2 flex items-center justify-between gap-3">
-        <h2 className="text-xs font-semibold text-dim">{props.title}</h2>
-        {props.aside !== undefined && <div className="text-xs text-faint">{props.aside}</div>}
+      <header className="mb-1.5 flex items-center gap-1">
+        <h2 className="font-semibold">{props.title}</h2>
+        {props.help !== undefined && <Help>{props.help}</Help>}
+        {props.aside !== undefined && <div className="ml-auto pl-2 text-faint">{props.aside}</div>}
       </header>
       {props.children}
     </section>

@@ -72,12 +72,13 @@ export function AreaField({ label, hint, problem, className, ...area }: Componen
 export function SelectField({
   label,
   hint,
+  problem,
   options,
   className,
   ...select
-}: ComponentProps<'select'> & Omit<FieldFrame, 'problem'> & { options: readonly { value: string; label: string }[] }) {
+}: ComponentProps<'select'> & FieldFrame & { options: readonly { value: string; label: string }[] }) {
   return (
-    <Framed {...{ label, hint, className }}>
+    <Framed {...{ label, hint, problem, className }}>
       {(ties) => (
         <select className={box} {...ties} {...select}>
           {options.map((option) => (

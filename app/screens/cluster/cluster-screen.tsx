@@ -7,6 +7,7 @@ import { useOperations } from '../../live/operations.ts';
 import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, tabNames } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
 import { NotFound } from '../../ui/not-found.tsx';
+import { SubTabs } from '../../ui/segmented.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { AccessTab } from './access/access-tab.tsx';
 import { BackupsTab } from './backups/backups-tab.tsx';
@@ -70,18 +71,14 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
       </StatusBand>
       <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 py-4">
         {sections.length > 1 && (
-          <nav aria-label={`Sections of ${tabNames[tab][0]}`} className="-my-1 flex gap-1">
-            {sections.map((each) => (
-              <a
-                key={each}
-                href={linkTo({ screen: 'cluster', clusterId, tab: each })}
-                aria-current={each === tab ? 'page' : undefined}
-                className="rounded-md px-3 leading-7 text-dim ring-edge hover:text-text aria-[current]:bg-panel aria-[current]:font-medium aria-[current]:text-text aria-[current]:ring-1"
-              >
-                {tabNames[each][1]}
-              </a>
-            ))}
-          </nav>
+          <SubTabs
+            label={`Sections of ${tabNames[tab][0]}`}
+            tabs={sections.map((each) => ({
+              href: linkTo({ screen: 'cluster', clusterId, tab: each }),
+              label: tabNames[each][1] ?? '',
+              isCurrent: each === tab,
+            }))}
+          />
         )}
         {tab === 'overview' && <OverviewTab cluster={cluster} />}
         {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}

@@ -1,0 +1,50 @@
+import { useState } from 'react';
+
+/** Reports what is wrong with a field, if `problem` is a text. It returns null, so that `parse` can return its result. */
+export type Reject<Values> = (name: keyof Values, problem: string | null | undefined) => null;
+
+/** The part of a form that a group of fields needs. A form with further fields fits too. */
+export interface Fields<Values> {
+  readonly values: Values;
+  readonly set: (changes: Partial<Values>) => void;
+  /** The properties of a `TextField`, `AreaField` or `SelectField`. */
+  readonly field: (name: keyof Values) => {
+    value: string;
+    problem: string | undefined;
+    onChange: (event: { target: { value: string } }) => void;
+  };
+}
+
+/** The state of a form. `order` is what `parse` makes of the values, or null while it rejects a field. */
+export function useForm<Values extends object, Order = never>(
+  initial: Values | (() => Values),
+  parse?: (values: Values, reject: Reject<Values>) => Order | null,
+) {
+  const [values, setValues] = useState(initial);
+  const problems = new Map<keyof Values, string>();
+  const parsed = parse?.(values, (name, problem) => {
+    if (problem != null && !problems.has(name)) problems.set(name, problem);
+    return null;
+  });
+  const setter = (name: keyof Values) => (value: unknown) => setValues((old) => ({ ...old, [name]: value }));
+  const fields: Fields<Values> = {
+    values,
+    set: (changes) => setValues((old) => ({ ...old, ...changes })),
+    field: (name) => ({
+      value: String(values[name] ?? ''),
+      problem: problems.get(name),
+      onChange: (event) => setter(name)(event.target.value),
+    }),
+  };
+  return {
+    ...fields,
+    order: problems.size === 0 ? (parsed ?? null) : null,
+    /** The properties of a `CheckField`. */
+    check: (name: keyof Values) => ({ checked: values[name] === true, onChange: setter(name) }),
+    /** The properties of a `Segmented`, or of another control that reports its value instead of an event. */
+    choice: <Name extends keyof Values>(name: Name) => ({
+      value: values[name],
+      onChange: (value: Values[Name]) => setter(name)(value),
+    }),
+  };
+}
