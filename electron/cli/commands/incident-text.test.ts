@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { explain } from '../../engine/incidents/causes/pure/explain.ts';
-import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/pure/records-under-test.ts';
+import { explain } from '../../engine/incidents/causes/explain.ts';
+import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/records-under-test.ts';
 import { detailsOf, summaryOf } from './incident-text.ts';
 
 test('the summary of several causes fits a screen of 80 by 24, and only the details list what is ruled out', () => {

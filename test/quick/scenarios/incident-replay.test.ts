@@ -1,7 +1,7 @@
 /** Replays the flight records of real incidents through the post-mortem, the status and the alerts. */
 import { expect, it } from 'vitest';
 import type { CauseName } from '../../../cluster-node/shared/judgement/causes/catalog.ts';
-import { explain } from '../../../electron/engine/incidents/causes/pure/explain.ts';
+import { explain } from '../../../electron/engine/incidents/causes/explain.ts';
 import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 import { liveSecondsOf } from '../../fixtures/incidents/live.ts';
 import { type IncidentRecord, readRecord, recordNames } from '../../fixtures/incidents/records.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../../cluster-node/shared/contract/clients/serving.ts';
 import { type ConditionName, conditionNames, conditions, judge } from '../../../cluster-node/shared/judgement/judge.ts';
 import { isAlerted } from '../../../electron/engine/changes/alerts/rules.ts';
-import { node as recordingOf } from '../../../electron/engine/incidents/causes/pure/records-under-test.ts';
+import { node as recordingOf } from '../../../electron/engine/incidents/causes/records-under-test.ts';
 import type { NodeMoment } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
 import { recordedEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';

@@ -2,9 +2,9 @@
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { between, namedPartition } from '../../../contract/partitions.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { Found, Silence } from '../../incidents/causes/pure/cause.ts';
-import type { IndexedFacts } from '../../incidents/causes/pure/facts.ts';
-import { lengthOf, sharedMs } from '../../incidents/causes/pure/periods.ts';
+import type { Found, Silence } from '../../incidents/causes/cause.ts';
+import type { IndexedFacts } from '../../incidents/causes/facts.ts';
+import { lengthOf, sharedMs } from '../../incidents/causes/periods.ts';
 
 /** Links of one cut fall silent within a sample of each other, and TCP brings them back one by one. */
 const BEGIN_APART_MS = 1500;

@@ -1,16 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { pathStates } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { caveatsOf } from '../../../contract/what-if.ts';
-import {
-  at,
-  calmDown,
-  end,
-  facts,
-  hear,
-  node,
-  nothing,
-  suffer,
-} from '../../incidents/causes/pure/records-under-test.ts';
+import { at, calmDown, end, facts, hear, node, nothing, suffer } from '../../incidents/causes/records-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { imitate } from './imitate.ts';
 

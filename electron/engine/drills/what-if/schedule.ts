@@ -2,7 +2,7 @@
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
-import { episodesOf, lengthOf, periodOf } from '../../incidents/causes/pure/periods.ts';
+import { episodesOf, lengthOf, periodOf } from '../../incidents/causes/periods.ts';
 import type { StandIn } from './stand-ins.ts';
 
 /** With these two limits, no fault lasts longer than its lease may. */

@@ -9,10 +9,10 @@ import type { PlaceName } from '../../../../cluster-node/shared/contract/host/ho
 import { formatDuration, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { Named } from '../../incidents/causes/pure/cause.ts';
-import { leadersIn } from '../../incidents/causes/pure/effect.ts';
-import type { IndexedFacts } from '../../incidents/causes/pure/facts.ts';
-import { endingAt, lengthOf, periodOf } from '../../incidents/causes/pure/periods.ts';
+import type { Named } from '../../incidents/causes/cause.ts';
+import { leadersIn } from '../../incidents/causes/effect.ts';
+import type { IndexedFacts } from '../../incidents/causes/facts.ts';
+import { endingAt, lengthOf, periodOf } from '../../incidents/causes/periods.ts';
 import { cutsOf, linksAround } from './cuts.ts';
 
 /** One step of the drill, at the time of the cause. */

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { troubleOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
 import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
-import { facts, node } from '../causes/pure/records-under-test.ts';
+import { facts, node } from '../causes/records-under-test.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
 import { withoutKeyNames } from './pure/key-names.ts';
-import { explain } from '../causes/pure/explain.ts';
+import { explain } from '../causes/explain.ts';
 import type { Author } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { scrubbed } from './pure/scrub.ts';
 

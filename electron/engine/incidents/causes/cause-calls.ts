@@ -1,7 +1,7 @@
 import { implement } from '@orpc/server';
 import { causeCalls, type PostMortem } from '../../../contract/causes.ts';
 import { type CausesParts, gatherFacts } from './causes.ts';
-import { explain } from './pure/explain.ts';
+import { explain } from './explain.ts';
 
 const os = implement(causeCalls);
 

@@ -11,9 +11,9 @@ import { type RecordingsRequest, readRecordings } from '../../monitoring/recordi
 import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
 import { verdictOf } from '../../monitoring/status/verdict.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
-import { actsWithin } from './pure/acts.ts';
-import { AFTER_MS, BEFORE_MS } from './pure/facts.ts';
-import { overlap } from './pure/periods.ts';
+import { actsWithin } from './acts.ts';
+import { AFTER_MS, BEFORE_MS } from './facts.ts';
+import { overlap } from './periods.ts';
 
 export interface CausesParts extends LiveContext {
   readonly incidents: { list(): Incident[] };

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { postMortemSchema } from '../../../contract/causes.ts';
 import type { Incident } from '../../../contract/incidents.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { at, calmDown, facts, node, suffer } from '../causes/pure/records-under-test.ts';
+import { at, calmDown, facts, node, suffer } from '../causes/records-under-test.ts';
 import { type PostMortemParts, PostMortems } from './post-mortems.ts';
 
 let parts: PostMortemParts;

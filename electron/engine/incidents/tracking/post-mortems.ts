@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { type Facts, type PostMortem, postMortemSchema } from '../../../contract/causes.ts';
 import { type ClusterPeriod, hasCause, type Incident, MARGIN_MS, periodAround } from '../../../contract/incidents.ts';
-import { explain } from '../causes/pure/explain.ts';
-import { contains, endingAt, widened } from '../causes/pure/periods.ts';
-import { ANY_TIME_ZONE, withLocalTimes } from '../causes/pure/words.ts';
+import { explain } from '../causes/explain.ts';
+import { contains, endingAt, widened } from '../causes/periods.ts';
+import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import { evidenceSeries } from './evidence-series.ts';
 import type { IncidentParts } from './happenings.ts';
 

@@ -11,7 +11,7 @@ import { clipped, union } from '../../monitoring/recordings/pure/period-sets.ts'
 import { type NodeSurvey, surveyRecords } from '../../monitoring/recordings/surveys.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { gatherFacts } from '../causes/causes.ts';
-import { median } from '../causes/pure/statistics.ts';
+import { median } from '../causes/statistics.ts';
 import type { IncidentParts } from './happenings.ts';
 import { STEP_MS } from './pure/node-player.ts';
 import { deadlinesOf } from './pure/planned.ts';

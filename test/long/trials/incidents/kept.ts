@@ -6,7 +6,7 @@ import { readBundle } from '../../../../electron/contract/bundle.ts';
 import { type Facts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
 import { thresholdsSchema } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { explain } from '../../../../electron/engine/incidents/causes/pure/explain.ts';
+import { explain } from '../../../../electron/engine/incidents/causes/explain.ts';
 import { IncidentLog } from '../../../../electron/engine/incidents/tracking/pure/incident-log.ts';
 import { replay } from '../../../../electron/engine/incidents/tracking/pure/replay.ts';
 import type { Testbed } from './testbed.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { RunEnd } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { at, calmDown, facts, node, suffer } from '../../causes/pure/records-under-test.ts';
+import { at, calmDown, facts, node, suffer } from '../../causes/records-under-test.ts';
 import { crashesIn } from './crashes.ts';
 import { IncidentLog } from './incident-log.ts';
 

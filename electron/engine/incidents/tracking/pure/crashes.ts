@@ -2,8 +2,8 @@
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
 import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
-import { type Absence, absencesOf } from '../../causes/pure/absences.ts';
-import { episodesOf, overlap, periodOf } from '../../causes/pure/periods.ts';
+import { type Absence, absencesOf } from '../../causes/absences.ts';
+import { episodesOf, overlap, periodOf } from '../../causes/periods.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;

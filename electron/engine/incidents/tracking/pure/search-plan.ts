@@ -6,7 +6,7 @@ import {
 import type { Thresholds } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { clipped, split, union } from '../../../monitoring/recordings/pure/period-sets.ts';
-import { endingAt, gapsIn, lengthOf, whenAtLeast } from '../../causes/pure/periods.ts';
+import { endingAt, gapsIn, lengthOf, whenAtLeast } from '../../causes/periods.ts';
 
 export interface Search {
   readonly period: Period;

@@ -1,0 +1,101 @@
+/** How a cause of the catalog is found in flight records. Each rule is in rules/, and has one line in registry.ts. */
+import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { CauseDescription } from '../../../../cluster-node/shared/judgement/causes/description.ts';
+import type { Sign } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { Evidence, Facts } from '../../../contract/causes.ts';
+import type { FaultPeriod } from '../../../contract/history.ts';
+import type { metrics } from '../../../contract/metrics.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { Advice } from '../../state/failures/pure/advice.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { periodOf } from './periods.ts';
+
+/** How much a second of an effect counts when the worst one of a period is chosen. */
+export const weights = { stopped: 100, allClients: 20, oneNode: 10, someClients: 2, slow: 1, oneClient: 0.5 } as const;
+
+/** A direction in which nothing arrived, between member slots. */
+export type Silence = Link & Period;
+
+/** How strong a cause was, as far as that was measured. A drill imitates it from this. */
+interface Strength {
+  /** The node had no process. */
+  readonly isDown?: true;
+  /** For each sync, or each message. */
+  readonly delayMs?: number;
+  /** The longest time for which the disk or the process stood still. */
+  readonly stalledMs?: number;
+  readonly lossRatio?: number;
+  /** The share of the time in which the node could run. */
+  readonly cpuRatio?: number;
+  /** Connections were refused or closed, and not left without an answer. */
+  readonly isRejected?: boolean;
+  readonly silences?: readonly Silence[];
+}
+
+export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
+  /** A clause with what and where, but without the time. With a `subject`, the rest of that clause. */
+  readonly text: string;
+  /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
+  readonly subject?: { readonly name: string; readonly plural: string };
+  /** Says when, if the period would not read well. */
+  readonly time?: string;
+  /** Follows the time, in brackets. */
+  readonly remark?: string | undefined;
+  readonly evidence: readonly Evidence[];
+  readonly strength?: Strength;
+  /** It is an injected fault. */
+  readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
+  /** The client whose requests and responses filled the buffers. */
+  readonly bufferHolder?: string;
+  /** It stands for a burst of load as well, so it can explain an effect despite `explainsNothing`. */
+  readonly includesLoad?: true;
+  /** More exact than the cause's `brief`, the longest first. */
+  readonly briefs?: readonly string[];
+  /** Replaces the catalog's advice, if the records show more, such as the responsible client. It need not name the cluster. */
+  readonly advice?: Advice | undefined;
+  /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
+  readonly harm?: { readonly text: string; readonly weight: number };
+}
+
+export interface Cause {
+  /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
+  readonly explainsNothing?: true;
+  /** It can keep requests from reaching a node, and no node records those. */
+  readonly losesRequests?: true;
+  /** It also happens regularly in a healthy cluster, so it may fall within an effect by chance. */
+  readonly isRoutine?: true;
+  /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
+  readonly needsFineSamples?: true;
+  /** Every occurrence in the records, also outside of the period. */
+  find(facts: IndexedFacts): Found[];
+  /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
+  isFoundAsAnother?(facts: IndexedFacts): boolean;
+  /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
+  sign?(facts: IndexedFacts): string | null;
+  /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
+  against(facts: IndexedFacts): string | null;
+}
+
+export type Named = Found & {
+  readonly name: CauseName;
+  readonly cause: Cause & CauseDescription;
+  readonly advice: Advice;
+};
+
+export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
+  nodes.map(({ nodeId }) => `${nodeId}/${metric}`);
+export const hostSeries = ({ hostId }: NodeFacts, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
+
+export function inChart(period: Period, keys: string[], text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'chart', keys } };
+}
+
+export function inJournal(period: Period, { nodeId }: NodeFacts, text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'journal', nodeId } };
+}
+
+export function inAudit(act: Facts['acts'][number]): Evidence {
+  const text = `${act.who} ran "${act.title}"${act.why === null ? '' : ` and gave the reason "${act.why}"`}.`;
+  return { ...periodOf(act), text, link: { kind: 'audit' } };
+}

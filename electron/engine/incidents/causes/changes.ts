@@ -1,0 +1,168 @@
+/** Ranks the signals by how far they moved from their own baseline, and from the other nodes. */
+import type { Change } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { Named } from './cause.ts';
+import { clientEventsIn, mainParty } from './experience.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
+import { type Signal, signals } from './signals.ts';
+import { highest, median, quantile } from './statistics.ts';
+
+const BASELINE_MS = 120_000;
+const STEPS = { minMs: 3000, maxCount: 300, minBaseline: 3, charted: 60 };
+/** A shorter change scores in proportion to its length. */
+const SUSTAINED_MS = 20_000;
+/** Scores are in doublings. */
+const MIN_SCORE = 0.6;
+const STRONG_SCORE = 1.5;
+const MUCH_STRONGER_RATIO = 2.5;
+const RANK = { source: 1, symptom: 0.6, workload: 0.4, onOneNode: 1.25, besideEffect: 0.4 };
+const FREEZE_MS = 1000;
+const MAX_CHANGES = 4;
+
+/** The strongest change of one signal, on the node where it was largest. */
+export interface Shift extends Period {
+  readonly signal: Signal;
+  readonly node: NodeFacts;
+  readonly baseline: Period;
+  readonly before: number;
+  readonly score: number;
+}
+
+function meanIn({ samples }: NodeFacts, { read }: Signal, period: Period): number | null {
+  let [sum, ms] = [0, 0];
+  for (const sample of during(samples, period)) {
+    const value = read(sample);
+    if (value === null) continue;
+    sum += value * sharedMs(sample, period);
+    ms += sharedMs(sample, period);
+  }
+  return ms === 0 ? null : sum / ms;
+}
+
+function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
+  const length = Math.min(maxCount, Math.ceil(lengthOf(period) / STEPS.minMs));
+  const stepMs = lengthOf(period) / length;
+  return Array.from({ length }, (_, at) => endingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
+}
+
+/** Finds the run of steps that lies furthest outside the middle half of the baseline (Kadane's algorithm). */
+function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null {
+  const measured = (whole: Period) =>
+    stepsOf(whole).flatMap((step) => {
+      const value = meanIn(node, signal, step);
+      return value === null ? [] : { step, value };
+    });
+  const [earlier, steps] = [measured(endingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
+  const baseline = earlier.length >= STEPS.minBaseline ? earlier : steps.slice(0, Math.ceil(steps.length / 4));
+  const level = (share: number) => quantile(baseline, ({ value }) => value, share) ?? 0;
+  let best = { sum: 0, ...period };
+  for (const direction of signal.role === 'workload' ? [1, -1] : [1]) {
+    const edge = level(0.5 + direction / 4) + signal.noise;
+    let run = { sum: 0, ...period };
+    for (const { step, value } of steps) {
+      const excess = (direction * Math.log2((value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step);
+      run = {
+        sum: Math.max(0, run.sum) + excess,
+        fromUnixMs: (run.sum > 0 ? run : step).fromUnixMs,
+        toUnixMs: step.toUnixMs,
+      };
+      if (run.sum > best.sum) best = run;
+    }
+  }
+  const score =
+    (best.sum + MIN_SCORE * lengthOf(best)) / Math.max(lengthOf(best), Math.min(SUSTAINED_MS, lengthOf(period)));
+  if (best.sum <= 0 || score < MIN_SCORE) return null;
+  const [compared = period] = episodesOf(
+    baseline.map(({ step }) => step),
+    Infinity,
+  );
+  return { ...periodOf(best), signal, node, score, baseline: periodOf(compared), before: level(0.5) };
+}
+
+/** The most telling first. If the effect began before the period, so does the comparison. */
+export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
+  const { fromUnixMs, toUnixMs } = facts.focus ?? facts;
+  const period = {
+    fromUnixMs: Math.min(fromUnixMs, effect?.fromUnixMs ?? fromUnixMs),
+    toUnixMs: Math.min(toUnixMs, facts.nowUnixMs),
+  };
+  return signals
+    .flatMap((signal) => {
+      const [first, second] = facts.nodes
+        .flatMap((node) => shiftOf(node, signal, period) ?? [])
+        .sort((a, b) => b.score - a.score);
+      if (first === undefined) return [];
+      const place = first.score > 2 * (second?.score ?? 0) ? RANK.onOneNode : 1;
+      const time = effect === null || overlap(first, effect) ? 1 : RANK.besideEffect;
+      return { ...first, rank: first.score * RANK[signal.role] * place * time };
+    })
+    .sort((a, b) => b.rank - a.rank);
+}
+
+export const isStrong = ({ score }: Pick<Shift, 'score'>) => score >= STRONG_SCORE;
+
+/** Only a lack of CPU is normal on some hosts. */
+export const isLasting = (one: Named) => lengthOf(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
+
+/** How far the signals of a cause moved. A hard fact has no signal, and no change outweighs it. */
+export function scoreOf(one: Named, shifts: readonly Shift[]): number {
+  const indicates = ({ causes }: Signal) => causes.includes(one.name);
+  if (one.cause.isRoutine) return 0;
+  if (one.harm || !signals.some(indicates)) return Infinity;
+  return highest(shifts, (shift) => (indicates(shift.signal) && overlap(shift, one) ? shift.score : null)) ?? 0;
+}
+
+/** A change that is much stronger than all `reasons`, and for which nothing that was `found` accounts. */
+export function rivalOf(
+  shifts: readonly Shift[],
+  reasons: readonly Named[],
+  found: readonly Named[],
+): Shift | undefined {
+  const withstands = (one: Named, shift: Shift) => {
+    const score = scoreOf(one, shifts);
+    // A cause that is part of the baseline cannot stand out from it.
+    const isOld = isLasting(one) && sharedMs(one, shift.baseline) >= lengthOf(shift.baseline) / 4;
+    // Only a signal that indicates another cause can put a plain one in doubt. Empty reads do not freeze a node.
+    const isPlain = isStrong({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
+    const isExempt = !one.cause.isRoutine && (isOld || (isPlain && shift.signal.causes.length === 0));
+    return isExempt || score * MUCH_STRONGER_RATIO >= shift.score;
+  };
+  const isExplained = (shift: Shift) =>
+    found.some((one) => sharedMs(one, shift) > lengthOf(shift) / 2 && withstands(one, shift));
+  return shifts.find(
+    (shift) =>
+      shift.signal.role === 'source' &&
+      isStrong(shift) &&
+      !reasons.some((one) => withstands(one, shift)) &&
+      reasons.some((one) => overlap(one, shift)) &&
+      !isExplained(shift),
+  );
+}
+
+/** Each change carries its chart, because the history lacks many signals, and a post-mortem outlives the record. */
+export function changesOf(facts: IndexedFacts, shifts: readonly Shift[]): Change[] {
+  const shown = shifts.slice(0, MAX_CHANGES);
+  const fromUnixMs = Math.min(facts.fromUnixMs, ...shown.map((shift) => shift.fromUnixMs));
+  const toUnixMs = Math.min(facts.toUnixMs, facts.nowUnixMs);
+  const charted = { fromUnixMs: fromUnixMs - Math.min(BASELINE_MS, (toUnixMs - fromUnixMs) / 2), toUnixMs };
+  const steps = stepsOf(charted, STEPS.charted);
+  const short = (value: number | null) => value && Number(value.toPrecision(3));
+  return shown.map(({ signal, node, before, ...shift }) => {
+    const own = (period: Period) => short(meanIn(node, signal, period));
+    const others = (period: Period) =>
+      short(median(facts.nodes, (one) => (one === node ? null : meanIn(one, signal, period))));
+    return {
+      ...periodOf(shift),
+      signal: signal.name,
+      label: signal.label,
+      unit: signal.unit,
+      node: node.name,
+      client: mainParty(clientEventsIn(facts, shift).filter(({ kind }) => kind === signal.name)).client,
+      before: short(before) ?? 0,
+      during: own(shift) ?? 0,
+      others: others(shift),
+      chart: { ...charted, values: steps.map(own), others: steps.map(others) },
+    };
+  });
+}

@@ -1,0 +1,71 @@
+/** Tells what an injected fault has done from further causes. */
+import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { FaultPeriod } from '../../../contract/history.ts';
+import type { Named } from './cause.ts';
+import { contains } from './periods.ts';
+import { NEAR_MS } from './sentence.ts';
+
+/** A node needs up to this long after a fault to start, connect and catch up. */
+const AFTERMATH_MS = 15_000;
+
+const ofLinks: CauseName[] = ['linkCut', 'linkLossy', 'linkSlow', 'largePacketsLost', 'unheard'];
+const ofClients: CauseName[] = [
+  'clientPortBlocked',
+  'requestRefused',
+  'clientNetwork',
+  'requestsAbandoned',
+  'slowWatcher',
+];
+const ofProcess: CauseName[] = ['killed', 'stopped', 'failed', 'unheard'];
+const ofDisk: CauseName[] = ['slowDisk', 'diskFull', 'diskFailed', 'alarmRaised', 'failed'];
+const ofCpu: CauseName[] = ['cpuStarved', 'paused', 'slowDisk', 'linkSlow', 'clientPortBlocked', 'unheard'];
+const ofAny = new Set<CauseName>(['catchUp', 'majorityGone']);
+
+/** The causes that the rules find when a fault of each kind works. null: it can do anything. */
+const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly CauseName[] | null>> = {
+  partition: ofLinks,
+  slowLinks: ofLinks,
+  lossyLinks: ofLinks,
+  dropPackets: ofLinks,
+  rejectPackets: ofLinks,
+  losePackets: ofLinks,
+  limitBandwidth: ofLinks,
+  dropLargePackets: ofLinks,
+  cutClients: ofClients,
+  resetClients: ofClients,
+  slowClients: ofClients,
+  loseClientPackets: ofClients,
+  limitClientBandwidth: ofClients,
+  dropLargeClientPackets: ofClients,
+  pause: ofCpu,
+  starvedCpu: ofCpu,
+  stop: ofProcess,
+  kill: ofProcess,
+  crashLoop: ofProcess,
+  powerCut: ofProcess,
+  slowDisk: ['slowDisk'],
+  stalledDisk: ['slowDisk', 'unheard'],
+  fullDisk: ofDisk,
+  failingDisk: ofDisk,
+  command: null,
+};
+
+/** Whether `one` is what `source` does, at its nodes and in its time. */
+export function isConsequence(one: Named, source: Named): boolean {
+  const { fault, fromUnixMs, toUnixMs } = source;
+  if (fault === undefined || one.fault !== undefined) return false;
+  if (!contains({ fromUnixMs: fromUnixMs - NEAR_MS, toUnixMs: toUnixMs + AFTERMATH_MS }, one)) return false;
+  const { kind = 'command', nodeIds = [] } = fault;
+  // A delay silences a link or takes the majority only at its beginning.
+  if (kind === 'slowLinks' && one.name !== 'linkSlow' && !beginsAtOnce(one, source)) return false;
+  if (ofAny.has(one.name)) return signs[kind] !== ofClients;
+  const isThere =
+    nodeIds.length === 0 || one.nodes.length === 0 || one.nodes.some(({ nodeId }) => nodeIds.includes(nodeId));
+  return isThere && one.fromUnixMs <= toUnixMs && (signs[kind]?.includes(one.name) ?? beginsAtOnce(one, source));
+}
+
+/** Whether `one` shows that the fault `source` did something. Links that slow down later may do so for another reason. */
+export const provesBite = (one: Named, source: Named) =>
+  isConsequence(one, source) && (source.fault?.kind !== 'slowLinks' || beginsAtOnce(one, source));
+
+const beginsAtOnce = (one: Named, source: Named) => Math.abs(one.fromUnixMs - source.fromUnixMs) <= NEAR_MS;

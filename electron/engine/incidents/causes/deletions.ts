@@ -1,0 +1,39 @@
+/** The mass deletions of a period. Each node records them, so the records of one deletion become one. */
+import type { MassDeletion } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
+import type { IndexedFacts } from './facts.ts';
+
+const MOST_DELETIONS = 3;
+
+type Dated = MassDeletion & { readonly atUnixMs: number };
+
+/** The largest first. */
+export function deletionsIn({ nodes, fromUnixMs, toUnixMs }: IndexedFacts): Dated[] {
+  const recorded = nodes
+    .flatMap(({ events }) => events)
+    .flatMap(({ deletion, atUnixMs, ms = 0 }) =>
+      deletion ? { ...deletion, atUnixMs: deletion.stamp?.atUnixMs ?? atUnixMs - ms } : [],
+    )
+    .filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs)
+    .sort((a, b) => b.keys - a.keys || a.atUnixMs - b.atUnixMs);
+  const distinct: Dated[] = [];
+  for (const one of recorded) {
+    const isSame = (other: Dated) => other.fromRevision <= one.toRevision && one.fromRevision <= other.toRevision;
+    if (distinct.length < MOST_DELETIONS && !distinct.some(isSame)) distinct.push(one);
+  }
+  return distinct;
+}
+
+export const deletedKeys = ({ keys, isAtLeast }: MassDeletion) =>
+  `${isAtLeast ? 'At least ' : ''}${keys.toLocaleString('en-US')} keys`;
+
+export function deletionInWords(deletion: MassDeletion): string {
+  const { prefix, stamp, fromRevision, toRevision } = deletion;
+  const revisions =
+    fromRevision === toRevision ? `revision ${toRevision}` : `revisions ${fromRevision} to ${toRevision}`;
+  // All expiries count as one author, and the stamp is that of the first.
+  const isSeries = stamp?.author.kind === 'expiry' && fromRevision !== toRevision;
+  const by =
+    stamp === null ? '; the author is not recorded' : ` by ${isSeries ? 'lease expiry' : authorName(stamp.author)}`;
+  return `${deletedKeys(deletion)}${prefix === '' ? '' : ` under ${prefix}`} were deleted in ${revisions}${by}.`;
+}

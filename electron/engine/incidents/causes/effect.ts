@@ -1,0 +1,355 @@
+/** What clients noticed, and who led meanwhile. */
+
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import type { Evidence } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import { type Found, type Named, nodeSeries, weights } from './cause.ts';
+import { failedCalls, lastingIn, risesIn } from './experience.ts';
+import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample } from './facts.ts';
+import {
+  contains,
+  during,
+  endingAt,
+  episodesOf,
+  gapsIn,
+  lengthOf,
+  overlap,
+  periodOf,
+  sharedMs,
+  whenAtLeast,
+  widened,
+} from './periods.ts';
+import { highest, limitOver, total, usual } from './statistics.ts';
+import { duration, namesOf } from './words.ts';
+
+const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
+const SHORTEST_STOP_MS = 1000;
+/** Clients commonly give up on a write after this long. */
+const PATIENCE_MS = 3000;
+const RECENT_WRITES_MS = 15_000;
+/** A shorter effect does not hide one that lasts three times as long. */
+const HICCUP_MS = 5000;
+/** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
+const WEIGHED_MS = 60_000;
+
+/** `text` is a clause without the time. */
+export interface Effect extends Evidence {
+  readonly weight: number;
+  /** It is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
+  readonly isHarm: boolean;
+  /** Follows the time, if it happened more than once. */
+  readonly again?: string;
+  /** From the start of the first effect that adjoins this one to the end of the last, if that is much longer. */
+  readonly impact?: Period;
+  /** Requests succeeded, but late. */
+  readonly isSlowness?: true;
+}
+
+export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
+  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
+
+/** Whether a cause that loses requests outlasted the recorded effect, so that the end of the effect is unknown. */
+export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =>
+  reasons.some(
+    ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
+  );
+
+/** Everything that clients noticed in the period, or in its focus, with the worst first. */
+export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: readonly Period[] = [facts]): Effect[] {
+  const asked = facts.focus ?? facts;
+  const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
+    episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
+      first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
+    ),
+  );
+  const all: Effect[] = [...stops(facts), ...harms, ...failures(facts), ...slowness(facts)].filter(
+    (effect) => overlap(effect, asked) && within.some((period) => overlap(effect, period)),
+  );
+  const byText = Map.groupBy(all, ({ text }) => text);
+  const totals = new Map(
+    [...byText].map(([text, same]) => [text, total(episodesOf(same, 0), (one) => sharedMs(one, asked))]),
+  );
+  const isLasting = (one: Effect) =>
+    !one.isSlowness && !facts.isCut(endingAt(one.fromUnixMs, 0)) && sharedMs(one, asked) >= 3 * HICCUP_MS;
+  const lasting = facts.focus === null ? all.filter(isLasting) : [];
+  const score = (effect: Effect) => {
+    const ms = totals.get(effect.text) ?? 0;
+    // A short outage at the start is how the lasting problem began.
+    const isHiccup =
+      ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
+    return Math.min(effect.weight, isHiccup ? weights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
+  };
+  const [worst, ...rest] = all.sort((a, b) => score(b) - score(a) || sharedMs(b, asked) - sharedMs(a, asked));
+  if (worst === undefined) return [];
+  const adjoining = episodesOf([worst, ...rest.filter((one) => !one.isSlowness && !one.isHarm)], PATIENCE_MS);
+  const impact = periodOf(adjoining.find(({ parts }) => parts.includes(worst)) ?? worst);
+  return [lengthOf(impact) - lengthOf(worst) > 2 * PATIENCE_MS ? { ...worst, impact } : worst, ...rest];
+}
+
+const chart = ({ nodes }: IndexedFacts, metric: Parameters<typeof nodeSeries>[1]) =>
+  ({ kind: 'chart', keys: nodeSeries(nodes, metric) }) satisfies Evidence['link'];
+
+function stops(facts: IndexedFacts): Effect[] {
+  const common = { isHarm: false, link: chart(facts, 'decidedUpTo') };
+  const stalls = facts.nodes.flatMap((node) =>
+    episodesOf(stalledSamples(node), 100).map((stall) => ({ ...periodOf(stall), node })),
+  );
+  const ofAll = stalls.filter(
+    (stall) =>
+      isMajorityRead(facts) &&
+      lengthOf(stall) > 1.5 * SHORTEST_STOP_MS &&
+      decisionsIn(facts, stall).length === 0 &&
+      !hadIdleMajority(facts, stall),
+  );
+  const cutOff = facts.nodes.flatMap((node) =>
+    episodesOf(
+      node.samples.filter(({ hasQuorum }) => hasQuorum === 0),
+      100,
+    )
+      .filter((period) => lengthOf(period) > 1.5 * SHORTEST_STOP_MS)
+      .map((period) => ({ ...periodOf(period), node })),
+  );
+  const away = facts.nodes.flatMap((node) =>
+    episodesOf(node.absences, 100)
+      .filter((absence) => lengthOf(absence) > 1.5 * SHORTEST_STOP_MS && hadWriters(node, absence))
+      // Its clients are refused at once and can turn to another node, so slow commits weigh more.
+      .map((absence) => ({ ...periodOf(absence), node, weight: weights.oneClient })),
+  );
+  const interruptions = new Map(
+    facts.nodes.map((node) => {
+      const own = [...stalls, ...cutOff].filter((one) => one.node === node);
+      const all = episodesOf([...own, ...freezesOf(node)], SHORTEST_STOP_MS);
+      return [node, all.filter((one) => lengthOf(one) > 1.5 * SHORTEST_STOP_MS && overlap(one, facts.focus ?? facts))];
+    }),
+  );
+  const outages = untilServed(facts, episodesOf([...withoutMajority(facts), ...ofAll], 0));
+  return [
+    ...outages.map((stop) => ({
+      ...periodOf(stop),
+      again: againOf(
+        stop,
+        outages.filter((one) => overlap(one, facts.focus ?? facts)),
+      ),
+      ...common,
+      text: 'Writes stopped',
+      weight: weights.stopped,
+    })),
+    ...[...stalls, ...cutOff, ...away].map(({ node, ...stall }) => ({
+      weight: weights.oneNode,
+      ...stall,
+      again: againOf(stall, [
+        stall,
+        ...(interruptions.get(node) ?? []).filter((one) => !overlap(one, widened(stall, PATIENCE_MS))),
+      ]),
+      ...common,
+      text: `Writes through ${node.name} stopped`,
+    })),
+  ];
+}
+
+/** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
+function hadIdleMajority({ nodes }: IndexedFacts, stall: Period): boolean {
+  const inner = widened(stall, -SHORTEST_STOP_MS / 2);
+  const isReady = (sample: Sample) =>
+    sample.hasQuorum &&
+    !sample.isDiskFull &&
+    !sample.undecidedSlots &&
+    Math.max(sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0) < SHORTEST_STOP_MS;
+  const idle = nodes.filter((node) => {
+    const samples = during(node.samples, inner);
+    const isRecorded = samples.length > 0 && gapsIn(inner, samples).every((gap) => lengthOf(gap) < SHORTEST_STOP_MS);
+    return isRecorded && samples.every(isReady) && stalledSamples({ ...node, samples }).length === 0;
+  });
+  const leads = ({ samples, memberSlot }: NodeFacts) =>
+    during(samples, inner).every(({ believedLeader }) => believedLeader === memberSlot);
+  return isMajority(idle.length, nodes.length) && idle.some(leads);
+}
+
+/** A frozen node cannot record the requests that wait for it. */
+const freezesOf = (node: NodeFacts) =>
+  node.samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS && hadWriters(node, pause));
+
+/** Then every quorum has a node whose record is known, or whose disk is known to hang. */
+export const isMajorityRead = ({ nodes }: IndexedFacts) =>
+  isMajority(nodes.filter((node) => node.problem === null || hangOf(node) !== null).length, nodes.length);
+
+/** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
+function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
+  const isServed = (sample: Sample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
+  const bridges = sorted
+    .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
+    .filter(
+      (gap) => lengthOf(gap) <= RECENT_WRITES_MS && !nodes.some(({ samples }) => during(samples, gap).some(isServed)),
+    )
+    // An idle cluster was able to serve, unless something waited.
+    .filter((gap) =>
+      nodes.some(({ samples }) => during(samples, gap).length > 0 && during(samples, gap).every(isWaitedFor)),
+    );
+  return episodesOf([...sorted, ...bridges], 0);
+}
+
+const isWaitedFor = (sample: Sample) => sample.undecidedSlots || sample.pendingRequests || failedWrites(sample);
+
+function againOf(stop: Period, all: readonly Period[]): string {
+  const more = all.filter((one) => one !== stop).length;
+  if (more === 0) return '';
+  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in total`;
+}
+
+/** A node that is down records nothing of the clients that try to reach it. */
+function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
+  return during(samples, endingAt(fromUnixMs, RECENT_WRITES_MS)).some(({ writes }) => writes);
+}
+
+/** Writes that the quota or an alarm refused are the harm of those causes. */
+const failedWrites = (sample: Sample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
+
+/** A write that its client dropped at once is not a failure of the node. */
+const hasFailedWrites = (sample: Sample) =>
+  (failedWrites(sample) ?? 0) > ((sample.callP99Ms ?? 0) < SHORTEST_STOP_MS ? (sample.abandonedCalls ?? 0) : 0);
+
+function failures(facts: IndexedFacts): Effect[] {
+  const link = chart(facts, 'failedCallsPerSecond');
+  const named = (text: string, weight: number, periods: readonly Period[]) =>
+    periods.map((period) => ({ ...periodOf(period), text, weight, isHarm: false, link }));
+  // A stop of the same length says more, and so does the harm of a cause.
+  return [
+    ...named('Some writes failed', weights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
+    ...named(
+      'Some requests timed out',
+      weights.oneClient,
+      lastingIn(facts, ({ timedOutCalls }) => timedOutCalls),
+    ),
+    ...named('Some requests got no result', weights.oneClient / 4, risesIn(facts, failedCalls)),
+  ];
+}
+
+function slowness(facts: IndexedFacts): Effect[] {
+  const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
+    const tookMs = (sample: Sample) => sample[metric];
+    const limitMs = limitOver(
+      usual(
+        facts.nodes.flatMap(({ samples }) => samples),
+        tookMs,
+      ),
+      SLOW_COMMIT_MS,
+    );
+    return episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
+      .filter((episode) => overlap(episode, facts.focus ?? facts))
+      .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
+      .slice(0, 1)
+      .map(({ parts, ...period }): Effect => {
+        const text = `${what} took up to ${duration(highest(parts, tookMs))}`;
+        return { ...period, text, weight, isHarm: false, isSlowness: true, link: chart(facts, metric) };
+      });
+  };
+  return [...slow('Commits', 'commitP99Ms', weights.slow), ...slow('Requests', 'callP99Ms', weights.slow / 10)];
+}
+
+export const commitMs = (sample: Sample) => sample.commitP99Ms;
+export const usualCommitMs = (facts: IndexedFacts) =>
+  usual(
+    facts.nodes.flatMap(({ samples }) => samples),
+    commitMs,
+  );
+
+/** Clients waited, and nothing was decided. */
+function stalledSamples({ samples }: NodeFacts): Sample[] {
+  return samples.filter((sample, at) => {
+    const before = samples[at - 1];
+    const isWanted =
+      hasFailedWrites(sample) ||
+      (sample.pendingRequests && before?.pendingRequests && !sample.reads) ||
+      // Pending requests may be reads that still succeed. The leader's proposals are certainly writes.
+      (sample.undecidedSlots && before?.undecidedSlots);
+    return isWanted && sample.decidedUpTo === before?.decidedUpTo;
+  });
+}
+
+function decisionsIn(facts: IndexedFacts, period: Period): Sample[] {
+  return facts.nodes.flatMap(({ samples }) =>
+    during(samples, period).filter(
+      (sample, at, all) => at > 0 && contains(period, sample) && sample.decidedUpTo !== all[at - 1]?.decidedUpTo,
+    ),
+  );
+}
+
+/** The time of a sample's longest pause. The node takes a sample as soon as a long pause is over. */
+export const pauseIn = (sample: Sample) => endingAt(sample.atUnixMs, sample.longestPauseMs ?? 0);
+
+/**
+ * The times without a majority, because too many nodes were down, frozen, without a working disk or cut off from a quorum.
+ */
+export function withoutMajority(facts: IndexedFacts): Period[] {
+  const out = facts.nodes.flatMap((node) => {
+    const { samples, absences, standstill } = node;
+    const unable = samples.filter(({ hasQuorum, isDiskFull }) => hasQuorum === 0 || isDiskFull === 1);
+    const pauses = samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS);
+    const full = hearsay(node).filter(({ isDiskFull }) => isDiskFull);
+    const lasting = [standstill ?? [], hangOf(node) ?? []].flat();
+    const hangs = [
+      ...samples.map(({ toUnixMs, longestSyncMs }) => endingAt(toUnixMs, longestSyncMs ?? 0)),
+      ...hearsay(node)
+        .filter(({ heartbeats }) => heartbeats)
+        .map(({ toUnixMs, syncMs }) => endingAt(toUnixMs, syncMs ?? 0)),
+    ].filter((sync) => lengthOf(sync) >= DISK_HANGS_AFTER_MS);
+    const heard = episodesOf(node.reports.filter(({ heartbeats }) => heartbeats));
+    const gone =
+      node.problem !== null && isMajorityRead(facts)
+        ? hearsay(node).filter((report) => during(heard, report).length === 0)
+        : [];
+    return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
+  });
+  // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
+  return whenAtLeast(Math.ceil(facts.nodes.length / 2), out)
+    .flatMap((period) => betweenDecisions(facts, period))
+    .filter((period) => lengthOf(period) > 1.5 * SHORTEST_STOP_MS);
+}
+
+/** One late decision must not hide the long stop around it. */
+function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
+  const decisions = episodesOf(decisionsIn(facts, widened(period, -SHORTEST_STOP_MS / 2)), 0);
+  if (decisions.length === 0) return [period];
+  return [period.fromUnixMs, ...decisions.map(({ toUnixMs }) => toUnixMs)]
+    .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: decisions[at]?.fromUnixMs ?? period.toUnixMs }))
+    .filter(
+      (quiet) =>
+        lengthOf(quiet) >= PATIENCE_MS &&
+        facts.nodes.some(({ samples }) => during(samples, widened(quiet, -SHORTEST_STOP_MS)).some(isWaitedFor)),
+    );
+}
+
+/** Those who led in the period, in turn. */
+export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
+  return facts.nodes
+    .flatMap((node) => during(node.samples, widened(period, SHORTEST_STOP_MS)))
+    .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
+    .flatMap(({ believedLeader }) => facts.nodes.find(({ memberSlot }) => memberSlot === believedLeader) ?? [])
+    .filter((node, at, all) => node !== all[at - 1]);
+}
+
+interface Lead {
+  readonly leaders: readonly NodeFacts[];
+  /** What was wrong at that time. */
+  readonly reasons: readonly Found[];
+  /** The sentence has already said who the first leader was. */
+  readonly isNamed: boolean;
+}
+
+/** A clause on who led. null: there is nothing to add. */
+export function leadership(facts: IndexedFacts, { leaders, reasons, isNamed }: Lead): string | null {
+  const [first, second] = leaders;
+  if (first === undefined) return null;
+  if (leaders.length > 2) return `the leader changed ${leaders.length - 1} times`;
+  if (second !== undefined) return `${second.name} took over leadership${isNamed ? '' : ` from ${first.name}`}`;
+  if (isNamed) return null;
+  const own = reasons.filter(({ nodes }) => nodes.length === 1);
+  // Nodes that are restarted one after another take no majority away.
+  const [troubled = new Set<NodeFacts>()] = own
+    .map((one) => new Set(own.flatMap((other) => (other === one || sharedMs(one, other) > 0 ? other.nodes : []))))
+    .sort((a, b) => b.size - a.size);
+  if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < facts.nodes.length / 2)
+    return `${first.name} was the leader`;
+  return `${first.name} was the leader and had to wait, because it had no majority without ${namesOf([...troubled])}`;
+}

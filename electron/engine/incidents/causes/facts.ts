@@ -1,0 +1,165 @@
+/** The facts, indexed for the rules. */
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { Facts, NodeRecording } from '../../../contract/causes.ts';
+import { MARGIN_MS } from '../../../contract/incidents.ts';
+import type { Period } from '../../../contract/period.ts';
+import { type Absence, absencesOf, standstillOf } from './absences.ts';
+import { type AlarmPeriod, alarmsOf } from './alarms.ts';
+import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';
+import { type Figure, highest, lowest, median } from './statistics.ts';
+import { type Times, timeTeller } from './words.ts';
+
+export type Sample = RecordedSample & Period;
+/** What one node measured of another in one sample. */
+export type Report = RecordedSample['peers'][number] & Period & { readonly by: string };
+
+export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
+  readonly traffic: readonly (Traffic & Period)[];
+  readonly samples: readonly Sample[];
+  /** What the other nodes measured of this one. */
+  readonly reports: readonly Report[];
+  readonly absences: readonly Absence[];
+  /** null: it is not frozen now. */
+  readonly standstill: Period | null;
+  readonly alarms: readonly AlarmPeriod[];
+}
+
+export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {
+  readonly nodes: readonly NodeFacts[];
+  /** The samples of all nodes within the period. They are not in time order, so `during` cannot search them. */
+  readonly samples: readonly Sample[];
+  /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
+  readonly focus: Period | null;
+  /** When the records were read. */
+  readonly nowUnixMs: number;
+}
+
+/** The time before the period provides the baseline. */
+export const BEFORE_MS = 5 * 60_000;
+/** A snapshot is recorded at its end, and a short period may contain too little of a problem to recognise it. */
+export const AFTER_MS = 30_000;
+/** A running node's last sample is younger than this. */
+const RECENT_MS = 2500;
+
+/** A node that has just started compiles its code and connects. That does not count as a problem. */
+const WARM_UP_MS = 2000;
+/** An incident is seen a little after its cause, and the page rounds a period to seconds. */
+const INCIDENT_DOUBT_MS = 2000;
+/** A starved node writes its flight record late, so the end of the record is not the end of the problem. */
+const STARVED_LAG_MS = 30_000;
+const STANDS_OUT_RATIO = 4;
+
+export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedFacts {
+  const read = { fromUnixMs: facts.fromUnixMs - BEFORE_MS, toUnixMs: facts.toUnixMs + AFTER_MS };
+  const nodes = facts.nodes.map((node): NodeFacts => {
+    const samples = node.samples.map((sample) => ({ ...sample, ...endingAt(sample.atUnixMs, sample.spanMs) }));
+    const reports = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
+    const absences = absencesOf(node);
+    const alarms = alarmsOf(node, absences, read);
+    const traffic = (node.traffic ?? []).map((window) => ({ ...window, ...endingAt(window.atUnixMs, window.spanMs) }));
+    return { ...node, samples, traffic, reports, absences, alarms, standstill: standstillOf(node, reports) };
+  });
+  const samples = nodes.flatMap((node) => during(node.samples, facts));
+  const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;
+  const latestUnixMs = lowest(nodes, ({ samples: own, readAtUnixMs, present, standstill }) => {
+    const lastUnixMs = own.at(-1)?.toUnixMs ?? 0;
+    const maxLagMs = present?.shortage && standstill === null ? STARVED_LAG_MS : RECENT_MS;
+    return readAtUnixMs - lastUnixMs < maxLagMs ? lastUnixMs : readAtUnixMs;
+  });
+  const times = timeTeller({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
+  return { ...facts, ...times, nodes, samples, nowUnixMs, focus: focusOf(facts) };
+}
+
+/**
+ * If a period consists only of incidents and their margins, the explanation is about those incidents, even if something
+ * worse happened in a margin.
+ */
+function focusOf({ incidents = [], ...whole }: Facts): Period | null {
+  const held = incidents
+    .filter(({ clusterId }) => clusterId === whole.clusterId)
+    .map(({ beganAtUnixMs, endedAtUnixMs }) => ({
+      fromUnixMs: beganAtUnixMs,
+      toUnixMs: endedAtUnixMs ?? Math.max(beganAtUnixMs, whole.toUnixMs),
+    }))
+    .filter((incident) => contains(widened(whole, INCIDENT_DOUBT_MS), incident));
+  const [all] = episodesOf(held, Number.POSITIVE_INFINITY);
+  if (all === undefined || !contains(widened(all, MARGIN_MS + INCIDENT_DOUBT_MS), whole)) return null;
+  return {
+    fromUnixMs: Math.max(whole.fromUnixMs, all.fromUnixMs - INCIDENT_DOUBT_MS),
+    toUnixMs: Math.min(whole.toUnixMs, all.toUnixMs + INCIDENT_DOUBT_MS),
+  };
+}
+
+function reportsOf({ nodeId, samples }: NodeRecording, about: number): Report[] {
+  return samples.flatMap(({ peers, atUnixMs, spanMs }) => {
+    const peer = peers.find(({ memberSlot }) => memberSlot === about);
+    return peer ? { by: nodeId, fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs, ...peer } : [];
+  });
+}
+
+export const isUnread = ({ problem, samples }: NodeFacts) => problem !== null && samples.length === 0;
+
+/** Whether the node was down at that time, or only just back. */
+export function wasAway(node: NodeFacts, period: Period): boolean {
+  return during(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0;
+}
+
+/** What the node's peers measured while the node has no record of its own. */
+export function hearsay(node: NodeFacts): Report[] {
+  return node.reports.filter((report) => during(node.samples, report).length === 0 && !wasAway(node, report));
+}
+
+/** The write to its log that the node is still waiting for. null: its disk does not hang now. */
+export function hangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
+  const pendingMs = present?.writePendingMs ?? 0;
+  return pendingMs >= DISK_HANGS_AFTER_MS ? endingAt(readAtUnixMs, pendingMs) : null;
+}
+
+/** False if a node ran an earlier release, which measures less. */
+export const isCurrent = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
+
+export function longestPauseMs(node: NodeFacts, period: Period): number {
+  return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
+}
+
+/** Whether another node did far better at the same time. */
+export function standsOut(
+  indexed: IndexedFacts,
+  episode: Period & { parts: readonly Sample[] },
+  figure: Figure<Sample>,
+): boolean {
+  const best = lowest(indexed.nodes, (node) => median(during(node.samples, episode), figure));
+  return best !== null && (median(episode.parts, figure) ?? 0) > best * STANDS_OUT_RATIO;
+}
+
+/** The worst value in the period as a sentence; null: a node that ran has not recorded the figure. */
+export function atWorst(indexed: IndexedFacts, figure: Figure<Sample>, say: (value: number) => string): string | null {
+  const worst = highest(indexed.samples, figure);
+  const lacksIt = (samples: readonly Sample[]) => samples.length > 0 && samples.every((one) => figure(one) === null);
+  return worst === null || indexed.nodes.some(({ samples }) => lacksIt(during(samples, indexed))) ? null : say(worst);
+}
+
+/** The node's events of one kind, each with the time that it took. */
+export function eventsOf(node: NodeFacts, kind: string) {
+  return node.events
+    .filter((event) => event.kind === kind)
+    .map((event) => ({ ...event, ...endingAt(event.atUnixMs, event.ms ?? 0) }));
+}
+
+/** A record ends up to a second before its process does. */
+const ACT_DOUBT_MS = 1500;
+
+/**
+ * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
+ */
+export function actAt(
+  indexed: IndexedFacts,
+  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: NodeFacts; atUnixMs: number },
+) {
+  const moment = widened(endingAt(atUnixMs, 0), ACT_DOUBT_MS);
+  return indexed.acts.find(
+    (act) => kinds.includes(act.kind) && (act.nodeId ?? node.nodeId) === node.nodeId && overlap(act, moment),
+  );
+}

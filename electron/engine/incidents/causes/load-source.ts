@@ -1,0 +1,139 @@
+/** Finds the client behind a load, and the limit that ends it. */
+import {
+  type Client,
+  clientKey,
+  clientName,
+  identityOf,
+  isConsole,
+  type Usage,
+} from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { OTHER_ADDRESSES, rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { adviceOnDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
+import type { Demand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
+import { adviceAt } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import type { Period } from '../../../contract/period.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { trafficIn } from './culprits.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { endingAt, lengthOf } from './periods.ts';
+import { total } from './statistics.ts';
+
+/** What a client sent in this time before a load is its usual traffic. */
+const BASELINE_MS = 60_000;
+/** The list that ends this close to a load may already contain it. */
+const WINDOW_MS = 5000;
+/** An increase below this share of all traffic is normal variation. */
+const MIN_RISE_RATIO = 0.1;
+const MAX_ADVISED_RATE = 100;
+
+type Row = Traffic['clients'][number];
+
+export interface Source<One extends Client = Row> {
+  /** Selects it in a limit. */
+  readonly name: string;
+  readonly rows: readonly One[];
+}
+
+/**
+ * The application that has more than half of the total. It is named with its address if one address has nearly all.
+ * Nodes record only the busiest clients, so `whole` gives the total including the others.
+ */
+export function mainSource<One extends Client>(
+  rows: readonly One[],
+  by: (row: One) => number,
+  whole = 0,
+): Source<One> | null {
+  const named = rows.filter(({ address }) => address !== '');
+  for (const [application, same] of Map.groupBy(named, identityOf)) {
+    if (total(same, by) <= Math.max(whole, total(rows, by)) / 2) continue;
+    const main = same.find((row) => row.address !== OTHER_ADDRESSES && by(row) >= 0.8 * total(same, by));
+    return main ? { name: clientName(main), rows: [main] } : { name: application, rows: same };
+  }
+  return null;
+}
+
+/** Compares each client's increase, so that a client that has always been busy is not blamed. */
+export function sourceOfRise(
+  nodes: readonly NodeFacts[],
+  period: Period,
+  by: (row: Usage) => number,
+  minRiseRatio = MIN_RISE_RATIO,
+): Source | null {
+  const before = withUnlisted(trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS)));
+  const now = withUnlisted(trafficIn(nodes, period));
+  const rise = riseOf(before, now, by);
+  if (total(now.clients, rise) < minRiseRatio * total(now.clients, by)) return null;
+  const usualTotal = before.spanMs > 0 ? (total(before.methods, by) * now.spanMs) / before.spanMs : 0;
+  const source = mainSource(now.clients, rise, total(now.methods, by) - usualTotal);
+  return source && !isRetrying(source) ? source : null;
+}
+
+/** Traffic that only moves between the addresses of one application is not an increase. */
+function riseOf(before: Traffic, now: Traffic, by: (row: Usage) => number): (row: Row) => number {
+  const scaled = (row: Row) => (by(row) * now.spanMs) / before.spanMs;
+  const usual = new Map(before.clients.map((row) => [clientKey(row), scaled(row)]));
+  const gain = (row: Row) => Math.max(0, by(row) - (usual.get(clientKey(row)) ?? 0));
+  const [earlier, later] = [Map.groupBy(before.clients, identityOf), Map.groupBy(now.clients, identityOf)];
+  return (row) => {
+    const rows = later.get(identityOf(row)) ?? [];
+    const net = total(rows, by) - total(earlier.get(identityOf(row)) ?? [], scaled);
+    return net > 0 && gain(row) > 0 ? (gain(row) * net) / total(rows, gain) : 0;
+  };
+}
+
+/** Adds the totals of the clients that are not listed individually. */
+export function withUnlisted(traffic: Traffic): Traffic {
+  return { ...traffic, clients: [...traffic.clients, ...(traffic.unlisted ?? [])] };
+}
+
+/** Most of its requests failed because the cluster was unavailable, so their number is an effect. */
+function isRetrying({ rows }: Source): boolean {
+  return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
+}
+
+/** Requests that a limit refuses are not load. */
+export const admittedCalls = (row: Usage) => rankings.calls(row) - (row.calls.limited ?? 0);
+
+export function sourceOfClient(client: Client, { clients }: Traffic): Source {
+  return { name: clientName(client), rows: clients.filter((row) => clientKey(row) === clientKey(client)) };
+}
+
+export const requestRate = ({ rows }: Source, period: Period) =>
+  (total(rows, rankings.calls) * 1000) / lengthOf(period);
+
+const METHOD_FIXES = new Map([
+  ['Auth/Authenticate', 'make it reuse its token and wait before it retries'],
+  ['Maintenance/Snapshot', 'make it take snapshots less often and one at a time, and wait before it retries'],
+]);
+
+/** What to change in a client, if most of the traffic uses a method to which the general advice does not apply. */
+export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): string | undefined {
+  const main = methods.find((row) => by(row) > total(methods, by) / 2);
+  const fix = main && METHOD_FIXES.get(main.method);
+  const hasWrongPassword =
+    main?.method === 'Auth/Authenticate' && (main.calls.unauthenticated ?? 0) > (main.calls.ok ?? 0);
+  return hasWrongPassword ? `check its password, and ${fix}` : fix;
+}
+
+/** Adds what the records know about the cluster and its clients. */
+export function adviceForDemand({ nodes, settings }: IndexedFacts, demand: Demand): Advice {
+  const holdings = nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
+  const apiServers = holdings.filter(({ isKubernetes }) => isKubernetes);
+  return adviceAt([], () => adviceOnDemand({ ...demand, settings, apiServers }));
+}
+
+/** A tenth of the rate at which it was served. */
+export function adviceToLimit(
+  facts: IndexedFacts,
+  source: Source | null,
+  { period, fix }: { period: Period; fix: Demand['fix'] },
+): Advice {
+  if (source === null) return adviceForDemand(facts, { resource: 'requests', fix });
+  if (source.rows.some(isConsole))
+    return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
+  const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);
+  // A few costly requests are ended only by a block.
+  const rate =
+    requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
+  return adviceForDemand(facts, { resource: 'requests', client: source.name, rate, fix });
+}

@@ -1,0 +1,74 @@
+/** Periods, and the operations on them that the rules need. */
+import type { Period } from '../../../contract/period.ts';
+
+/** Items that are close enough in time to count as one episode. */
+export interface Episode<T> extends Period {
+  readonly parts: readonly T[];
+}
+
+/** One good second does not end an episode. */
+const SAME_EPISODE_MS = 1500;
+
+export const lengthOf = (period: Period) => period.toUnixMs - period.fromUnixMs;
+export const periodOf = ({ fromUnixMs, toUnixMs }: Period): Period => ({ fromUnixMs, toUnixMs });
+export const endingAt = (toUnixMs: number, ms: number): Period => ({ fromUnixMs: toUnixMs - ms, toUnixMs });
+export const widened = (period: Period, ms: number): Period => ({
+  fromUnixMs: period.fromUnixMs - ms,
+  toUnixMs: period.toUnixMs + ms,
+});
+export const overlap = (a: Period, b: Period) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
+export const sharedMs = (a: Period, b: Period) =>
+  Math.max(0, Math.min(a.toUnixMs, b.toUnixMs) - Math.max(a.fromUnixMs, b.fromUnixMs));
+export const contains = (outer: Period, inner: Period) =>
+  outer.fromUnixMs <= inner.fromUnixMs && inner.toUnixMs <= outer.toUnixMs;
+
+export function episodesOf<T extends Period>(periods: readonly T[], gapMs = SAME_EPISODE_MS): Episode<T>[] {
+  const episodes: { fromUnixMs: number; toUnixMs: number; parts: T[] }[] = [];
+  for (const period of periods.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs)) {
+    const last = episodes.at(-1);
+    if (last !== undefined && period.fromUnixMs <= last.toUnixMs + gapMs) {
+      last.toUnixMs = Math.max(last.toUnixMs, period.toUnixMs);
+      last.parts.push(period);
+    } else episodes.push({ ...periodOf(period), parts: [period] });
+  }
+  return episodes;
+}
+
+/** Those of `sorted` that overlap the period. They must follow each other in time, as samples do. */
+export function during<T extends Period>(sorted: readonly T[], period: Period): T[] {
+  let [first, end] = [0, sorted.length];
+  while (first < end) {
+    const middle = (first + end) >>> 1;
+    if ((sorted[middle] as T).toUnixMs < period.fromUnixMs) first = middle + 1;
+    else end = middle;
+  }
+  while (end < sorted.length && (sorted[end] as T).fromUnixMs <= period.toUnixMs) end++;
+  return sorted.slice(first, end);
+}
+
+/** The times at which at least `count` of the periods overlap. */
+export function whenAtLeast(count: number, periods: readonly Period[]): Period[] {
+  const edges = periods.flatMap((period) => [
+    { at: period.fromUnixMs, step: 1 },
+    { at: period.toUnixMs, step: -1 },
+  ]);
+  const found: Period[] = [];
+  let [depth, fromUnixMs] = [0, 0];
+  for (const { at, step } of edges.sort((a, b) => a.at - b.at)) {
+    depth += step;
+    if (step === 1 && depth === count) fromUnixMs = at;
+    if (step === -1 && depth === count - 1) found.push({ fromUnixMs, toUnixMs: at });
+  }
+  return found;
+}
+
+/** The parts of `whole` that none of the periods covers. */
+export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
+  const covered = episodesOf(
+    periods.filter((period) => overlap(period, whole)),
+    0,
+  );
+  return [whole.fromUnixMs, ...covered.map(({ toUnixMs }) => toUnixMs)]
+    .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: covered[at]?.fromUnixMs ?? whole.toUnixMs }))
+    .filter((gap) => lengthOf(gap) > 0);
+}

@@ -1,0 +1,246 @@
+import { beforeEach, expect, it } from 'vitest';
+import type { FaultPeriod } from '../../../contract/history.ts';
+import { findingsIn, markdownOf, reportIn } from '../../../contract/post-mortem.ts';
+import { readTime } from '../../../contract/times.ts';
+import { explain } from './explain.ts';
+import { at, calmDown, end, facts, hear, node, nothing, slots, suffer } from './records-under-test.ts';
+import { causes } from './registry.ts';
+
+beforeEach(calmDown);
+
+function inject(fault: Partial<FaultPeriod>): void {
+  facts.faults.push({ faultId: 'f-00000001', title: 'a test', fromUnixMs: at(20), toUnixMs: at(30), ...fault });
+}
+
+function cutOff(): void {
+  hear(3, nothing);
+  for (const slot of [1, 2]) hear(slot, nothing, [3]);
+  suffer([3], { hasQuorum: 0, writes: 0, okCalls: 0, timedOutCalls: 2 });
+}
+
+function freeze(slot: number): void {
+  Object.assign(node(slot).samples[30] ?? {}, { longestPauseMs: 10_000 });
+  suffer(slots, { decidedUpTo: 200, writes: 0 });
+}
+
+const named = (part: 'reasons' | 'consequences' | 'others') =>
+  findingsIn(explain(facts))[part].map(({ cause }) => cause);
+
+it('tells a partition in figures, from its first sign to the recovery', () => {
+  inject({ kind: 'partition' });
+  cutOff();
+  expect(markdownOf(explain(facts, 'UTC'), { cluster: 'orders', timeZone: 'UTC' }).join('\n')).toMatchInlineSnapshot(`
+    "# Writes through node-3 stopped: injected partition
+
+    Cluster orders, 2026-03-01 14:02:15 (UTC) to 2026-03-01 14:02:40 (UTC).
+
+    ## Effect
+
+    - Clients affected for: 10 s
+    - Failed requests: 20 (of 730 that reached a node)
+    - Writes per second: 20 (before: 30)
+    - Worst commit latency, p99: 4 ms (usually 4 ms)
+
+    ## Timeline
+
+    - 2026-03-01 14:02:18 UTC Before: node-1 was the leader, and 3 of 3 nodes were recorded as working.
+    - 2026-03-01 14:02:20 UTC An operator injected the fault "a test".
+    - 2026-03-01 14:02:20 UTC The links of node-3 carried no messages.
+    - 2026-03-01 14:02:20 UTC Writes through node-3 stopped.
+    - 2026-03-01 14:02:30 UTC The fault ended after 10 s.
+    - 2026-03-01 14:02:30 UTC The effect on clients ended.
+    - 2026-03-01 14:02:31 UTC Every node was working and had caught up.
+
+    ## Cause
+
+    - Fault injected: an operator injected the fault "a test" for 10 s from 14:02:20
+      - The fault ID is f-00000001.
+
+    ## What the fault did
+
+    - Link cut or one-way: the links of node-3 carried no messages for 10 s from 14:02:20
+      - node-3 received nothing from node-1 for 10 s while both were running.
+      - node-3 received nothing from node-2 for 10 s while both were running.
+      - node-1 received nothing from node-3 for 10 s while both were running.
+      - node-2 received nothing from node-3 for 10 s while both were running.
+
+    ## What to do
+
+    - The fault has ended. No action is needed if the cluster is healthy.
+
+    ## What changed
+
+    - ▁▁▁▁▁▃▅██▆▁▁ Longest silence of a peer on node-1: from 55 ms to 4 s (other nodes: 4 s)
+    - ▁▁▁▁▁████▅▁▁ Failed requests on node-3: from 0/s to 1.4/s (other nodes: 0/s)
+    - █████▁▁▁▁▄██ Successful requests on node-3: from 10/s to 0/s (other nodes: 10/s)"
+  `);
+});
+
+it('takes a short lack of CPU during a partition for no cause', () => {
+  inject({ kind: 'partition' });
+  cutOff();
+  for (const sample of node(1).samples.slice(24, 27)) Object.assign(sample, { lateMs: 700, cpuWaitMs: 700 });
+  expect([named('reasons'), named('consequences'), named('others')]).toEqual([
+    ['faultInjected'],
+    ['linkCut'],
+    ['cpuStarved'],
+  ]);
+});
+
+it.each<[string, Partial<FaultPeriod>]>([
+  ['kind', { kind: 'slowDisk' }],
+  ['node', { kind: 'kill', nodeIds: ['n-00000003'] }],
+  ['time', { kind: 'kill', fromUnixMs: at(26) }],
+])('does not put a death down to a fault of another %s', (_, fault) => {
+  inject(fault);
+  end(2, 'killed');
+  expect(named('reasons')).toContain('killed');
+});
+
+it('has in its title what began with the effect, and not a fault that had long been there', () => {
+  inject({ kind: 'slowLinks', fromUnixMs: at(1) });
+  end(2, 'killed');
+  const { title, timeline } = reportIn(explain(facts));
+  expect(title).toBe('Writes through node-2 stopped: node-2 killed');
+  expect(timeline.length).toBeGreaterThanOrEqual(5);
+});
+
+it('names the one of two faults that did something', () => {
+  inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
+  inject({ kind: 'slowDisk' });
+  suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
+  expect(reportIn(explain(facts)).cause).toBe('Injected slow disk');
+});
+
+it('does not put a full disk down to a slow one', () => {
+  inject({ kind: 'slowDisk', fromUnixMs: at(2) });
+  suffer(slots, { isDiskFull: 1, failedWrites: 3 });
+  expect(reportIn(explain(facts)).cause).toBe('Full disk on 3 nodes');
+});
+
+it('blames frozen nodes, and not the slight delay that was injected just before', () => {
+  inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
+  for (const slot of [2, 3]) freeze(slot);
+  expect(reportIn(explain(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
+  expect(named('consequences')).toEqual([]);
+});
+
+it('takes the pauses of one order as one fault', () => {
+  for (const slot of [2, 3]) {
+    inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
+    freeze(slot);
+  }
+  expect([reportIn(explain(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
+});
+
+it('says first that an earlier fault, and not the host, made a disk slow', () => {
+  facts.fromUnixMs = at(0);
+  inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
+  for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
+  end(2, 'killed');
+  expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(
+    /^An injected fault caused this/,
+  );
+});
+
+it('does not know how many requests failed while all nodes were dead', () => {
+  for (const slot of slots) end(slot, 'killed');
+  expect(
+    reportIn(explain(facts))
+      .figures.slice(1, 3)
+      .map(({ value }) => value),
+  ).toEqual(['unknown', 'none recorded']);
+});
+
+it('proves a slow disk by its syncs, then by what clients met', () => {
+  suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
+  const { title, series } = reportIn(explain(facts));
+  expect(title).toBe('Commits took up to 600 ms: slow disk on 3 nodes');
+  expect([...new Set(series.map((key) => key.split('/')[1]))]).toEqual([
+    'fsyncP99Ms',
+    'commitP99Ms',
+    'writesPerSecond',
+  ]);
+});
+
+it('says so if it knows no cause, or found nothing', () => {
+  expect(reportIn(explain(facts))).toMatchObject({ title: 'Nothing unusual was recorded', figures: [], timeline: [] });
+  suffer(slots, { commitP99Ms: 600 });
+  expect(reportIn(explain(facts)).title).toBe('Commits took up to 600 ms: cause not known');
+});
+
+it('names every cause in at most six words', () => {
+  expect([...causes.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6)).toEqual(
+    [],
+  );
+});
+
+it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that mean the same in Tokyo', (timeZone) => {
+  cutOff();
+  // The clocks in Berlin showed this time twice.
+  const explanation = { ...explain(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
+  const text = markdownOf(explanation, { cluster: 'orders', timeZone }).join('\n');
+  const times = text.match(/\d{4}-\S+ [\d:]{8}( UTC| [+-][\d:]+)?( \(\S+\))?/g) ?? [];
+  expect(times.map((time) => readTime(time, { nowUnixMs: at(60), timeZone: 'Asia/Tokyo' }))).toEqual([
+    explanation.fromUnixMs,
+    explanation.toUnixMs,
+    ...reportIn(explanation).timeline.map(({ atUnixMs }) => atUnixMs),
+  ]);
+});
+
+it("keeps a user's words as text in a ticket", () => {
+  inject({ title: '![x](http://a)\n# <b>' });
+  const text = markdownOf(explain(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
+  expect(text).toContain(String.raw` \# \<b\>`);
+  expect(text).toMatch(/ `"?!\[x\]\(http:\/\/a\)` /);
+});
+
+it.each([
+  ['www.example.org', '`www.example.org`'],
+  ['ask @ann about #12', 'ask `@ann` about `#12`'],
+  ['example.org/x', '`example.org/x`'],
+  ['` `@ann``', '\\` ``` `@ann`` ```'],
+])('keeps %s from becoming a link or a mention', (text, written) => {
+  expect(markdownOf({ ...explain(facts), notKnown: [text] }, { cluster: 'orders', timeZone: 'UTC' })).toContain(
+    `- ${written}`,
+  );
+});
+
+function deleteKeys(keys: number, revision: number): void {
+  const author = { kind: 'client', address: '10.0.0.7', certificate: 'api', user: null } as const;
+  const revisions = { fromRevision: revision, toRevision: revision };
+  const deletion = { keys, isAtLeast: false, prefix: 'config/', ...revisions, stamp: { atUnixMs: at(22), author } };
+  for (const slot of slots)
+    node(slot).events.push({ atUnixMs: at(25 + slot), kind: 'massDeletion', text: '', deletion });
+}
+
+it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
+  deleteKeys(3000, 812);
+  const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
+  expect(reportIn(explain(facts))).toMatchObject({
+    title: '3,000 keys were deleted',
+    timeline: [{ atUnixMs: at(22), text }],
+  });
+  expect(explain(facts).sentence).toMatch(
+    /^3,000 keys were deleted at [\d:]+, .* can undo the deletion from the list of changes\.$/,
+  );
+  facts.fromUnixMs = at(23);
+  expect(reportIn(explain(facts)).timeline).toEqual([]);
+});
+
+it('puts a mass deletion into the title before a fault that no client has felt', () => {
+  inject({ kind: 'partition' });
+  expect(reportIn(explain(facts)).title).toMatch(/partition/i);
+  deleteKeys(3000, 812);
+  expect(reportIn(explain(facts)).title).toBe('3,000 keys were deleted');
+});
+
+it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
+  inject({ kind: 'partition' });
+  cutOff();
+  for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
+  const { title, timeline } = reportIn(explain(facts));
+  expect(title).toContain('partition');
+  expect(timeline.flatMap(({ text }) => /^\d+(?= keys)/.exec(text) ?? [])).toEqual(['400', '300', '200']);
+  expect(timeline.length).toBeLessThanOrEqual(10);
+});

@@ -1,0 +1,198 @@
+/** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
+import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { callsIn, handshakesIn, isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { Report } from '../../../contract/causes.ts';
+import { splitSeriesKey } from '../../../contract/metrics.ts';
+import type { Period } from '../../../contract/period.ts';
+import { capitalized } from '../../../contract/post-mortem.ts';
+import { type Named, nodeSeries } from './cause.ts';
+import { changesOf, type Shift } from './changes.ts';
+import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
+import { commitMs, type Effect, mayHaveLastedLonger, usualCommitMs } from './effect.ts';
+import { experiencesIn, failedCalls } from './experience.ts';
+import { type IndexedFacts, type Sample } from './facts.ts';
+import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
+import { NEAR_MS } from './sentence.ts';
+import { highest, total } from './statistics.ts';
+import { type Course, timelineOf } from './timeline.ts';
+import { isPartlyUnrecorded } from './unknowns.ts';
+import { duration, lasted, namesOf } from './words.ts';
+
+const TITLE_WORDS = 12;
+const MOST_CHARTS = 3;
+const EDGE_MS = 500;
+const BASELINE_MS = 10_000;
+/** These metrics have lanes on every page, and no chart. */
+const LANES = new Set(['believedLeader', 'clientService']);
+
+interface Findings extends Omit<Course, 'period'> {
+  /** The records do not tell. */
+  readonly isOpen: boolean;
+  readonly shifts: readonly Shift[];
+  readonly incident?: Period | undefined;
+}
+
+export function reportOf(facts: IndexedFacts, findings: Findings): Report {
+  const { effect, reasons, isOpen } = findings;
+  const same = reasons.filter(({ name }) => name === reasons[0]?.name);
+  const [period = null] = effect
+    ? [impactOf(effect)]
+    : episodesOf([...same, ...findings.exits], Number.POSITIVE_INFINITY);
+  const causes = briefsOf(same, isOpen);
+  const isUnrecorded = facts.samples.length === 0;
+  const deletions = deletionsIn(facts);
+  const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
+  const course = period === null ? [] : timelineOf(facts, { ...findings, period }, deletions.length);
+  const deleted = deletions.map(
+    (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
+  );
+  // An incident is shown with its duration, so only an effect of another length needs that figure.
+  const hasOwnDuration =
+    !findings.incident || (effect !== null && lengthOf(impactOf(effect)) !== lengthOf(findings.incident));
+  const [largest] = deletions;
+  return {
+    title:
+      largest && !effect
+        ? `${deletedKeys(largest)} were deleted`
+        : (titleOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts)) ?? otherwise),
+    effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
+    cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
+    figures: period === null || isUnrecorded ? [] : figuresOf(facts, period, findings).slice(hasOwnDuration ? 0 : 1),
+    timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
+    series: proofOf(facts, findings),
+    changes: changesOf(facts, findings.shifts),
+    clients: experiencesIn(facts, facts.focus ?? facts),
+  };
+}
+
+const impactOf = (effect: Effect): Period => effect.impact ?? effect;
+
+/** The main cause in a few words, and in fewer. Empty: none is known. */
+function briefsOf(same: readonly Named[], isOpen: boolean): string[] {
+  const [main] = same;
+  if (main === undefined || isOpen) return [];
+  const nodes = [...new Set(same.flatMap((one) => one.nodes))];
+  const counted = nodes.length > 1 ? `${nodes.length} nodes` : namesOf(nodes) || 'the nodes';
+  const places = nodes.length === 2 ? [namesOf(nodes), counted] : [counted];
+  return [...(main.briefs ?? []), ...places.map(main.cause.brief)];
+}
+
+function titleOf(effect: Effect | null, causes: readonly string[], isPartial: boolean): string | undefined {
+  const titles = effect
+    ? [
+        ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
+        ...causes,
+        effect.text,
+      ]
+    : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
+  const title = titles.find((one) => one.split(' ').length <= TITLE_WORDS);
+  return title && capitalized(title);
+}
+
+const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
+
+function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Findings): Report['figures'] {
+  // A request fails or ends some time after it was sent.
+  const wide = widened(period, NEAR_MS);
+  const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
+  const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
+  const meanwhile = writesPerSecond(facts, period);
+  const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
+  const isPartial = isPartlyUnrecorded(facts, period);
+  const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
+  const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
+  const lasting = (label: string, one: Period, note = '') => ({
+    label,
+    value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${lasted(one)}`,
+    note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
+  });
+  const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
+  const [whole = period] = episodesOf([period, facts.focus ?? facts], Infinity);
+  const counted = facts.nodes.flatMap((node) => during(node.samples, whole));
+  const isAffected = (one: Sample) =>
+    failedCalls(one) || one.failedWrites || totalOf({ ...handshakesIn(one), aborted: 0 });
+  const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
+  const figures = [
+    outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),
+    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period)),
+    {
+      label: 'Writes per second',
+      value:
+        meanwhile === null ? 'none recorded' : `${isPartial && meanwhile > 0 ? 'at least ' : ''}${count(meanwhile)}`,
+      note: before === null ? '' : `before: ${count(before)}`,
+    },
+    ...(slowestMs === null
+      ? []
+      : [{ label: 'Worst commit latency, p99', value: duration(slowestMs), note: `usually ${duration(usualMs)}` }]),
+    ...(outage && effect?.impact ? [outage] : []),
+  ];
+  const approximate = (figure: Report['figures'][number]) => ({
+    ...figure,
+    value: figure.value.replace(/^(?=\d)/, 'about '),
+  });
+  return samples.some(isCoarse) ? figures.map(approximate) : figures;
+}
+
+/** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */
+function samplesWithin({ nodes }: IndexedFacts, period: Period): Sample[] {
+  const touching = nodes.flatMap((node) => during(node.samples, period));
+  const inside = touching.filter((sample) => contains(widened(period, -EDGE_MS), sample));
+  const isShort = lengthOf(period) <= 2 * ((highest(touching, lengthOf) ?? 0) + EDGE_MS);
+  return inside.length === 0 && isShort ? touching : inside;
+}
+
+/** null: nothing was recorded. */
+function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
+  const samples = samplesWithin(facts, period);
+  const counted = new Set(samples);
+  const spanMs = highest(facts.nodes, (node) =>
+    total(
+      node.samples.filter((one) => counted.has(one)),
+      lengthOf,
+    ),
+  );
+  return spanMs ? (total(samples, ({ writes }) => writes) * 1000) / spanMs : null;
+}
+
+function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Report['figures'] {
+  if (within.length === 0)
+    return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
+  const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
+  const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
+  const failed = total(samples, failedCalls);
+  const answered = total(samples, ({ okCalls }) => okCalls);
+  const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
+  // Nodes of earlier releases count only writes.
+  if (calls.length < samples.length)
+    return [{ label: 'Failed writes', value: count(total(samples, (one) => one.failedWrites)), note: '' }];
+  return [
+    {
+      label: 'Failed requests',
+      value: count(failed),
+      note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node`,
+    },
+    ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: count(comparisons), note: '' }] : []),
+    ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),
+  ];
+}
+
+/** The series of one chart of the cause, then those of the effect. */
+function proofOf({ nodes }: IndexedFacts, { effect, reasons, consequences }: Findings): string[] {
+  const keysOf = (links: readonly Effect['link'][]) =>
+    links.flatMap((link) => (link.kind === 'chart' ? [link.keys] : []));
+  const metricOf = ([key = '']: readonly string[]) => splitSeriesKey(key).metric;
+  const causes = [...consequences, ...reasons.filter(({ fault }) => fault === undefined)].filter(
+    ({ name }) => name !== 'catchUp',
+  );
+  const ofCause = keysOf(causes.flatMap(({ evidence }) => evidence.map(({ link }) => link)));
+  const hasFailures =
+    effect !== null &&
+    nodes.some(({ samples }) => during(samples, effect).some((one) => failuresIn(callsIn(one) ?? {})));
+  const usual = (['writesPerSecond', hasFailures ? 'failedCallsPerSecond' : 'commitP99Ms', 'decidedUpTo'] as const).map(
+    (metric) => nodeSeries(nodes, metric),
+  );
+  const charts = [...ofCause.slice(0, 1), ...keysOf(effect ? [effect.link] : []), ...usual].filter(
+    (keys) => !LANES.has(metricOf(keys)),
+  );
+  return [...new Map(charts.map((keys) => [metricOf(keys), keys])).values()].slice(0, MOST_CHARTS).flat();
+}

@@ -1,0 +1,38 @@
+/** Sorts the causes that were not found into those that a measurement rules out, and those that remain possible. */
+import { isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Explanation } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { Named } from './cause.ts';
+import { eventsOf, type IndexedFacts } from './facts.ts';
+import { overlap } from './periods.ts';
+import { causes } from './registry.ts';
+import { isPartlyUnrecorded } from './unknowns.ts';
+
+/** `period`: the time that matters. */
+export function considered(facts: IndexedFacts, found: readonly Named[], period: Period) {
+  const hasLostLines = facts.nodes.some((node) =>
+    eventsOf(node, 'recordLost').some((one) => one.atUnixMs >= period.fromUnixMs),
+  );
+  const ruledOut: Explanation['ruledOut'] = [];
+  if (hasLostLines || isPartlyUnrecorded(facts, period))
+    return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
+  const hasCoarseSamples = facts.samples.some((sample) => isCoarse(sample) && overlap(sample, period));
+  const open: { title: string; sign: string | null }[] = [];
+  for (const [cause, rule] of causes) {
+    if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
+    const sign = rule.sign?.(facts) ?? null;
+    const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);
+    if (text === null) open.push({ title: `"${rule.title}"`, sign });
+    else ruledOut.push({ cause, title: rule.title, text });
+  }
+  const doubts = [...Map.groupBy(open, ({ sign }) => sign)]
+    .sort(([a], [b]) => Number(a === null) - Number(b === null))
+    .map(([sign, same]) => {
+      const titles = listed(same.map(({ title }) => title));
+      return sign === null
+        ? `Not measured, and so not ruled out: ${titles}.`
+        : `${titles} cannot be excluded: ${sign}.`;
+    });
+  return { ruledOut, doubts };
+}

@@ -1,0 +1,45 @@
+import { beforeEach, expect, test } from 'vitest';
+import { findingsIn } from '../../../../contract/post-mortem.ts';
+import { explain } from '../explain.ts';
+import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
+
+beforeEach(calmDown);
+
+const steps = () =>
+  findingsIn(explain(facts))
+    .todo.map(({ nextStep }) => nextStep)
+    .join('\n');
+
+test.each([0, 1])('two clients that leak each get a step, at %i refusals per second', (overloadedCalls) => {
+  suffer([2], { overloadedCalls });
+  facts.toUnixMs = at(35);
+  const held = { address: '10.0.0.7', user: null, connections: 1, watches: 9e4, leases: 9e4, bufferedBytes: 0 };
+  const holdings = (['watches', 'leases'] as const).map((resource) => ({
+    ...held,
+    certificate: `leaks-${resource}`,
+    excessive: [resource],
+  }));
+  const lists = { clients: [], methods: [], prefixes: [], slowest: [], largest: [], holdings };
+  node(2).traffic = [{ atUnixMs: at(30), spanMs: 10_000, ...lists }];
+  expect(steps()).toMatch(/block leaks-watches.*\n.*raise the quota.*block leaks-leases/);
+  expect(explain(facts).effect !== null).toBe(overloadedCalls > 0);
+});
+
+test('two kinds of refusal each get a step', () => {
+  suffer([2], { unauthenticatedCalls: 1, deniedCalls: 1 });
+  expect(steps()).toMatch(/password.*\n.*permission/);
+});
+
+test('a client with a revoked certificate needs a new certificate', () => {
+  suffer([2], { revokedHandshakes: 1 });
+  expect(steps()).toContain('issue a new certificate');
+});
+
+test.each([
+  [0.9, 'add memory on db2'],
+  [0.3, 'raise the quota'],
+])('if the quota falls while %d of the memory is in use, the step is to %s', (memoryUsedRatio, step) => {
+  for (const sample of node(2).samples) sample.quotaBytes = 100e6;
+  suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6, memoryUsedRatio });
+  expect(steps()).toContain(step);
+});

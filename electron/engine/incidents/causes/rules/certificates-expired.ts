@@ -1,0 +1,77 @@
+/** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
+import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { adviceOn } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
+import { wayToRenew } from '../../../../contract/certificates.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { advice } from '../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inJournal } from '../cause.ts';
+import type { IndexedFacts, NodeFacts } from '../facts.ts';
+import { flawsOf, signOfFlaw } from '../links.ts';
+import { episodesOf, periodOf } from '../periods.ts';
+import { cannotConnect, ifCounted, probesOf, sinceFirstFailure, turnedAway } from '../refusals.ts';
+import { signInCounts } from '../signs.ts';
+
+const runbook = { kind: 'readRunbook', runbook: 'certificates-expired' } as const;
+
+export const certificatesExpired: Cause = {
+  explainsNothing: true,
+  find: (facts) => [
+    ...ofCluster(facts),
+    ...turnedAway(facts, {
+      handshake: 'expired',
+      why: 'the certificate had expired',
+      advice: advice("Issue a valid certificate to the client, and check the clock of the node's host.", runbook),
+      symptomOf: ['certificatesExpired'],
+    }),
+  ],
+  sign: (facts) =>
+    signInCounts(facts, ['expiredHandshakes'], 'an out-of-date certificate') ??
+    signOfFlaw(facts, (flaw) => flaw === 'expired'),
+  against: (facts) => ifCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
+};
+
+/** When the node's certificates expire. A node of an earlier release does not say, but the console has copies. */
+const endOf = (facts: IndexedFacts, { present }: NodeFacts) =>
+  present?.certificatesExpireAtUnixMs ?? facts.certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY;
+
+/** Whether the nodes disagreed on the validity of certificates, although these had not expired. */
+export function hadWrongClock(facts: IndexedFacts): boolean {
+  if (facts.nodes.some((node) => endOf(facts, node) < facts.toUnixMs)) return false;
+  return flawsOf(facts).some(({ flaw }) => flaw === 'notYetValid' || isRefusalByPeer(flaw));
+}
+
+function ofCluster(facts: IndexedFacts): Found[] {
+  const proofs = facts.nodes.flatMap((node) => {
+    const proof = (period: Period, text: string) => ({ ...period, text, node });
+    const since = { fromUnixMs: endOf(facts, node), toUnixMs: node.readAtUnixMs };
+    const probed = episodesOf(probesOf(facts, node).filter(({ state }) => state === 'expired'));
+    return [
+      ...(since.fromUnixMs < since.toUnixMs
+        ? [proof(since, `A certificate of ${node.name} expired ${facts.at(since.fromUnixMs)}.`)]
+        : []),
+      ...probed.map((episode) =>
+        proof(sinceFirstFailure(episode), `Probes found the certificate of ${node.name} expired.`),
+      ),
+    ];
+  });
+  return episodesOf(proofs).map((episode) => {
+    const isAll = facts.nodes.every(
+      (node) => node.problem !== null || episode.parts.some((part) => part.node === node),
+    );
+    return {
+      ...periodOf(episode),
+      nodes: [],
+      text: `${isAll ? "the cluster's" : 'some'} certificates were out of date`,
+      remark: 'they had expired, or a clock was wrong',
+      harm: cannotConnect(isAll),
+      // A host whose clock is wrong finds valid certificates out of date.
+      symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
+      evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
+      advice: advice(
+        adviceOn({ name: 'certificatesExpired', nodes: [] }).text,
+        wayToRenew(facts.clusterName, facts.keys),
+        runbook,
+      ),
+    };
+  });
+}

@@ -1,0 +1,379 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { Usage } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { Holding } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { mergeTraffic, RECORDED_ROWS } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { withoutClientNames } from '../../bundles/pure/client-names.ts';
+import { explain } from '../explain.ts';
+import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
+
+beforeEach(calmDown);
+
+const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
+const holds = (held: Partial<Holding>): Holding => ({
+  ...client('leaky'),
+  connections: 3,
+  watches: 0,
+  leases: 0,
+  bufferedBytes: 0,
+  ...held,
+});
+const sent = (name: string, method: string, usage: Partial<Usage> & { address?: string }) => ({
+  ...client(name),
+  method,
+  calls: { ok: 10 },
+  receivedBytes: 0,
+  sentBytes: 0,
+  refusedHandshakes: {},
+  lastFailure: null,
+  ...usage,
+});
+
+/** The lists of node-2 for the ten seconds up to this one. */
+function record(second: number, rows: ReturnType<typeof sent>[], ...holdings: Holding[]): void {
+  const lists = { clients: rows, methods: rows, prefixes: [], slowest: [], largest: [], holdings };
+  (node(2).traffic ??= []).push({ atUnixMs: at(second), spanMs: 10_000, ...lists });
+}
+
+const sentence = () => explain(facts).sentence;
+const advised = () =>
+  explain(facts).causes.flatMap(({ remedies = [] }) =>
+    remedies.flatMap(({ kind, client: name, rate = '' }) => (name ? `${kind} ${name} ${rate}`.trim() : [])),
+  );
+
+test('refused watches are blamed on the client that holds the others, whose name a bundle hides', () => {
+  suffer([2], { overloadedCalls: 1 });
+  record(
+    30,
+    [sent('tidy', 'Watch/Watch', { calls: { overloaded: 10 } })],
+    holds({ watches: 114_000, excessive: ['watches'] }),
+  );
+  expect(named()).toEqual(['clientHoarding']);
+  expect(sentence()).toContain('leaky at 10.0.0.7 held 114,000 watches');
+  expect(advised()).toEqual(['limitClient leaky at 10.0.0.7 0']);
+  expect(JSON.stringify(withoutClientNames(facts).nodes[1]?.traffic?.[0]?.holdings)).not.toContain('leaky');
+});
+
+test.each([
+  [1, []],
+  [90, ['limitClient api at 10.0.0.7 1']],
+])('a client that is refused %i times per second gets the advice %j', (rate, expected) => {
+  suffer([2], { overloadedCalls: rate });
+  record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: rate * 10 } })]);
+  expect(advised()).toEqual(expected);
+});
+
+test.each([
+  ['Auth/Authenticate', ['limitClient api at 10.0.0.7 1']],
+  ['KV/Put', []],
+])('a client whose %s keeps failing without a valid user gets the advice %j', (method, expected) => {
+  suffer([2], { unauthenticatedCalls: 90 });
+  record(30, [sent('api', method, { calls: { unauthenticated: 900 } })]);
+  expect(advised()).toEqual(expected);
+});
+
+test('lease grants are load, and an application at several addresses is named as one', () => {
+  suffer([2], { okCalls: 6883, callP99Ms: 150 });
+  record(
+    30,
+    ['a', 'b', 'c'].map((address) => sent('jobs', 'Lease/LeaseGrant', { address, calls: { ok: 23_000 } })),
+  );
+  expect(sentence()).toContain('mostly jobs with Lease/LeaseGrant');
+  expect(advised()).toEqual(['limitClient jobs 100']);
+});
+
+test('a client that has always been busy is not blamed for a rise', () => {
+  suffer([2], { okCalls: 900, commitP99Ms: 150 });
+  const steady = sent('steady', 'KV/Range', { calls: { ok: 5000 } });
+  record(10, [steady]);
+  record(30, [steady, sent('batch', 'KV/Put', { calls: { ok: 4000 } })]);
+  expect(advised()).toEqual(['limitClient batch at 10.0.0.7 40']);
+});
+
+test.each([
+  [5, 'limitClient writer at 10.0.0.7 1'],
+  [5000, 'limitClient leaky at 10.0.0.7 0'],
+])('a flood of events to %i watches ends with %s', (watches, expected) => {
+  suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
+  const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 400e6 / watches });
+  record(30, [writer, sent('leaky', 'Watch/Watch', { sentBytes: 400e6 })], holds({ watches }));
+  expect(advised()).toEqual([expected]);
+});
+
+test.each([
+  ['keeps reopening its watches', 400, ['limitClient leaky at 10.0.0.7 4']],
+  ['keeps its watches open', 0, []],
+])('a small writer is not blamed for the events of a client that %s', (_, ok, expected) => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
+  const watcher = sent('leaky', 'Watch/Watch', { calls: { ok }, sentBytes: 800e6 });
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 120e3 }), watcher], holds({ watches: 60 }));
+  expect(advised()).toEqual(expected);
+  expect(sentence()).toContain('with Watch/Watch');
+});
+
+test('a steady writer is not blamed when many clients start to watch', () => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
+  const watchers = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
+  record(10, [sent('shop', 'KV/Put', { receivedBytes: 120e3 })]);
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 123e3 }), ...watchers]);
+  expect(named()).toEqual(['clientsLoad']);
+  expect(advised()).toEqual([]);
+});
+
+test('leases that fill the quota are named with their holder, not with the last writer', () => {
+  suffer(slots, { isMemoryShort: 1, leases: 32_000, storeBytes: 17e6 });
+  record(20, [sent('tidy', 'KV/Put', { receivedBytes: 1e6 })], holds({ leases: 32_000, excessive: ['leases'] }));
+  expect(sentence()).toContain('32,000 leases filled the quota (leaky at 10.0.0.7 held');
+  expect(sentence()).not.toContain('tidy');
+  expect(advised()).toContain('revokeLeases leaky at 10.0.0.7');
+});
+
+test.each([
+  ['KV/Put', 10e6, true],
+  ['KV/Put', 0.4e6, false],
+  ['KV/Range', 10e6, false],
+])('%s of %i bytes before a full quota is blamed: %s', (method, receivedBytes, isBlamed) => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(20, [sent('api', method, { receivedBytes })]);
+  expect(sentence().includes('api at')).toBe(isBlamed);
+});
+
+test.each([
+  ['often at the newest revision', { count: 20, revision: 1030 }, 'historyCompacted', 'janitor at 10.0.0.7 0'],
+  ['often at an old revision', { count: 20, revision: 700 }, 'requestRefused', 'api at 10.0.0.7 1'],
+  ['once', { count: 1, revision: 1030 }, 'requestRefused', 'api at 10.0.0.7 1'],
+])('watches fail beside a client that compacts %s', (_, compacted, cause, limit) => {
+  for (const [second, sample] of node(2).samples.entries()) sample.revision = 1000 + second;
+  suffer([2], { rejectedCalls: 90 });
+  record(30, [sent('api', 'Watch/Watch', { calls: { rejected: 900 } })]);
+  Object.assign(node(2).traffic![0]!, { compactedCalls: 900, compactions: [{ ...client('janitor'), ...compacted }] });
+  expect(named()).toEqual([cause]);
+  expect(advised()).toEqual([`limitClient ${limit}`]);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('janitor');
+});
+
+test('the busiest listed client is not blamed for the load of many unlisted clients', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), sent('agent', 'KV/Put', { calls: { ok: 100 } })]);
+  node(2).traffic![0]!.methods = [sent('', 'KV/Put', { calls: { ok: 50_000 } })];
+  expect(advised()).toEqual([]);
+  expect(explain(facts).causes[0]?.nextStep).toContain('client is unknown');
+});
+
+test.each([
+  ['limited', ['limitClient batch at 10.0.0.7 40']],
+  ['unavailable', []],
+])('a client that retries %s requests is not blamed for a load', (outcome, expected) => {
+  suffer([2], { okCalls: 400, commitP99Ms: 150 });
+  record(30, [
+    sent('shop', 'KV/Put', { calls: { [outcome]: 9000 } }),
+    sent('batch', 'KV/Put', { calls: { ok: 4000 } }),
+  ]);
+  expect(advised()).toEqual(expected);
+});
+
+test.each([
+  ['writes a little more', 120e3, 5000],
+  ['has just started', 0, 3],
+])('a writer that %s is not blamed for events that it cannot account for', (_, receivedBytes, watchers) => {
+  suffer([2], { sentBytes: 80e6, commitP99Ms: 150, watchers });
+  const others = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
+  record(10, [sent('shop', 'KV/Put', { receivedBytes })]);
+  record(30, [sent('shop', 'KV/Put', { receivedBytes: 160e3 }), ...others]);
+  expect(named()).toEqual(['clientsLoad']);
+  expect(advised()).toEqual([]);
+});
+
+test('a client with many watches that receives each write once is not blamed for the writer', () => {
+  suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
+  const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 200e6 });
+  record(
+    30,
+    [writer, sent('cache', 'Watch/Watch', { sentBytes: 400e6 })],
+    holds({ ...client('cache'), watches: 2000 }),
+  );
+  expect(advised()).toEqual(['limitClient writer at 10.0.0.7 1']);
+});
+
+test.each([
+  ['KV/Put', ['limitClient scan at 10.0.0.7 0']],
+  ['KV/Range', []],
+  ['KV/Txn', []],
+])('a %s that waits behind costly reads is not blamed', (waiting, expected) => {
+  suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
+  record(30, [sent('scan', 'KV/Range', {}), sent('shop', waiting, {})]);
+  const window = node(2).traffic![0]!;
+  const request = { agoMs: 0, prefix: null, outcome: 'ok', receivedBytes: 0, sentBytes: 0 } as const;
+  window.slowest = [{ ...request, client: client('scan'), method: 'KV/Range', tookMs: 200 }];
+  node(1).traffic = [{ ...window, slowest: [{ ...request, client: client('shop'), method: waiting, tookMs: 230 }] }];
+  expect(named()).toEqual(['clientsLoad']);
+  expect(advised()).toEqual(expected);
+});
+
+test.each(['overloaded', 'rejected'])('a steady client with some %s requests is not limited', (outcome) => {
+  suffer([2], { [`${outcome}Calls`]: 2 });
+  record(10, [sent('shop', 'KV/Put', { calls: { ok: 800 } })]);
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 800, [outcome]: 20 } })]);
+  expect(named()).toEqual(['requestRefused']);
+  expect(advised()).toEqual([]);
+});
+
+test('a client that retries while large requests overload a node is not limited', () => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 } }), sent('scan', 'KV/Range', { sentBytes: 400e6 })]);
+  expect(named()).toEqual(['requestRefused']);
+  expect(advised()).toEqual([]);
+});
+
+test('an application that repeats a rejected request from several addresses is named', () => {
+  suffer([2], { rejectedCalls: 90 });
+  record(
+    30,
+    ['a', 'b', 'c'].map((address) => sent('jobs', 'KV/Put', { address, calls: { rejected: 300 } })),
+  );
+  expect(advised()).toEqual(['limitClient jobs 1']);
+});
+
+test('a small, steady writer is not blamed for a database that was nearly full', () => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  for (const second of [-290, 20]) record(second, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
+  expect(advised()).toEqual([]);
+});
+
+test('a writer is not blamed for a quota that fell', () => {
+  for (const sample of node(2).samples) sample.quotaBytes = 100e6;
+  suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6 });
+  record(20, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
+  expect(advised()).toEqual([]);
+});
+
+test('an application that floods from more addresses than are recorded is named, except in a bundle', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const pods = Array.from({ length: 100 }, (_, pod) =>
+    sent('crawler', 'KV/Put', { address: `10.1.0.${pod}`, calls: { ok: 500 } }),
+  );
+  record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), ...pods]);
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  expect(advised()).toEqual(['limitClient crawler 100']);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('crawler');
+});
+
+test('a steady application whose address changes is not blamed', () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const shop = (address: string) => sent('shop', 'KV/Put', { address, calls: { ok: 6000 } });
+  record(10, [shop('10.1.0.1')]);
+  record(30, [shop('10.1.0.2'), sent('batch', 'KV/Put', { calls: { ok: 4000 } })]);
+  expect(advised()).toEqual(['limitClient batch at 10.0.0.7 40']);
+});
+
+test('an application that fills the quota from many addresses is named', () => {
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(
+    20,
+    Array.from({ length: 100 }, (_, pod) => sent('logs', 'KV/Put', { address: `10.1.0.${pod}`, receivedBytes: 15e4 })),
+  );
+  node(2).traffic = [mergeTraffic(node(2).traffic!, RECORDED_ROWS)];
+  expect(advised()).toEqual(['limitClient logs 0']);
+});
+
+const revoked = { ...client('batch'), kind: 'revokedLease', count: 2 } as const;
+const lost = { ...client('shop'), kind: 'lostLease', count: 2 } as const;
+const held = (revision: number) => ({ ...client('batch'), kind: 'heldLock', count: 1, revision }) as const;
+
+test.each([
+  ['revokes leases that are in use', [revoked, revoked, lost], ['limitClient batch at 10.0.0.7 0']],
+  ['revokes abandoned leases', [revoked, revoked], []],
+  ['revokes abandoned leases and loses its own', [revoked, revoked, { ...lost, ...client('batch') }], []],
+  ['revokes only two leases', [revoked, lost], []],
+  ['keeps a lock', [held(7), held(7)], ['revokeLeases batch at 10.0.0.7']],
+  ['takes a lock repeatedly', [held(7), held(9)], []],
+])('advice about a client that %s', (_, conflicts, expected) => {
+  for (const [index, conflict] of conflicts.entries()) {
+    record(30 + 10 * index, []);
+    node(2).traffic![index]!.conflicts = [conflict];
+  }
+  expect(advised()).toEqual(expected);
+  expect(named()).toHaveLength(expected.length);
+  expect(JSON.stringify(withoutClientNames(facts))).not.toContain('batch');
+});
+
+test.each([
+  ['no disk is slow', [], {}, true],
+  ["another node's disk stalls", [3], { longestSyncMs: 3000 }, true],
+  ["its node's disk stalls", [2], { longestSyncMs: 3000 }, false],
+  ['most disks stall', [1, 3], { longestSyncMs: 3000 }, false],
+  ['most disks are slow', [1, 3], { fsyncP50Ms: 300 }, false],
+  ['the leader cannot commit', [1], { stalledMs: 3000 }, false],
+])('blame for large pending requests while %s', (_, among, figures, isBlamed) => {
+  suffer(among, figures);
+  record(30, [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
+  expect(advised()).toEqual(isBlamed ? ['limitClient leaky at 10.0.0.7 0'] : []);
+  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('clientHoarding');
+});
+
+test.each([
+  ['after', 23, 'slowDisk 2', []],
+  ['before', 18, 'clientsLoad', ['limitClient shop at 10.0.0.7 1']],
+])('large requests that begin %s a disk stall', (_, from, cause, expected) => {
+  for (const [second, sample] of node(2).samples.slice(21, 31).entries()) sample.longestSyncMs = 1000 * (second + 1);
+  for (const sample of node(2).samples.slice(from, 32))
+    Object.assign(sample, { receivedBytes: 3e7, callP99Ms: 2000, overloadedCalls: 90 });
+  record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 }, receivedBytes: 3e8 })]);
+  expect(named()[0]).toBe(cause);
+  expect([...new Set(advised())]).toEqual(expected);
+});
+
+test('traffic from before the database grew does not hide the client that filled it', () => {
+  for (const { samples } of facts.nodes) for (const sample of samples.slice(0, 13)) sample.storeBytes = 2e6;
+  suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
+  record(10, [sent('importer', 'KV/Put', { receivedBytes: 60e6 })]);
+  record(20, [sent('sync', 'KV/Txn', { receivedBytes: 6e6 })]);
+  expect(advised()).toEqual(['limitClient sync at 10.0.0.7 0']);
+});
+
+test("a flood of requests without keys is not attributed to another client's prefix", () => {
+  suffer([2], { okCalls: 5000, commitP99Ms: 150 });
+  const shop = sent('shop', 'KV/Put', {});
+  record(30, [shop, sent('registry', 'Lease/LeaseKeepAlive', { calls: { ok: 50_000 } })]);
+  node(2).traffic![0]!.prefixes = [{ ...shop, prefix: 'shop/' }];
+  expect(sentence()).toContain('(mostly registry at 10.0.0.7 with Lease/LeaseKeepAlive)');
+});
+
+test.each([
+  ['stay full after its burst', 'leaky', [30, 40, 50], 'clientHoarding'],
+  ['drain after its burst', 'leaky', [30], 'clientsLoad'],
+  ["stay full after another client's burst", 'api', [30, 40, 50], 'clientsLoad'],
+])("a client's buffers %s", (_, sender, seconds, cause) => {
+  suffer([2], { okCalls: 4000, commitP99Ms: 120 });
+  const burst = [sent(sender, 'Watch/Watch', { calls: { ok: 40_000 } })];
+  for (const second of seconds)
+    record(second, second === 30 ? burst : [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
+  expect(explain(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
+});
+
+test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcome) => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: 900, [outcome]: 100 } })]);
+  const step = explain(facts).causes[0]?.nextStep;
+  expect(step).toContain('reuse its token');
+  expect(step?.includes('password')).toBe(outcome !== 'ok');
+});
+
+test('a Kubernetes API server is sent to its own priority and fairness, and is not limited', () => {
+  suffer([2], { overloadedCalls: 90 });
+  record(30, [sent('leaky', 'KV/Txn', { calls: { overloaded: 900 } })], holds({ isKubernetes: true }));
+  expect(explain(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');
+  expect(advised()).toEqual([]);
+});
+
+test.each([
+  [{ tooLargeCalls: 2 }, { setting: 'maxRequestBytes' }],
+  [
+    { rejectedCalls: 2, oversizedTransactions: 2 },
+    { setting: 'maxTxnOps', value: 1024 },
+  ],
+  [{ overLimitHandshakes: 2 }, { setting: 'maxConnections', value: 4096 }],
+  [{ delayedCalls: 2 }, { kind: 'showStatus' }],
+])('the first remedy for %o is %o', (figures, remedy) => {
+  suffer([2], figures);
+  expect(explain({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([remedy]);
+});

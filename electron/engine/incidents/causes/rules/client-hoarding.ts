@@ -1,0 +1,88 @@
+/** One application held a large part of the room for watches, leases, connections or buffers. */
+import { excessesIn, formatHeld, type Resource } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { backlogTestFor } from '../backlog.ts';
+import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import { trafficIn } from '../culprits.ts';
+import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
+import { adviceForDemand } from '../load-source.ts';
+import { during, episodesOf, overlap, periodOf } from '../periods.ts';
+import { total } from '../statistics.ts';
+import { times } from '../words.ts';
+
+/** Holdings are recorded every five seconds, so they may have lasted this much longer. */
+const WINDOW_MS = 5000;
+
+const charts = {
+  watches: 'watchers',
+  leases: 'leases',
+  connections: 'connections',
+  bufferedBytes: 'residentBytes',
+} as const satisfies Record<Resource, string>;
+
+export const clientHoarding: Cause = {
+  explainsNothing: true,
+  find: (facts) => {
+    const windows = facts.nodes.flatMap((node) => hoardingWindows(facts, node));
+    return [...Map.groupBy(windows, ({ resource }) => resource)].flatMap(([resource, same]) =>
+      episodesOf(same, WINDOW_MS).flatMap((episode) => {
+        const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
+        const what = resource === 'connections' ? 'connections' : 'requests';
+        const refusals = (sample: Sample) =>
+          what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;
+        const refused = total(facts.nodes, ({ samples }) => total(during(samples, period), refusals));
+        return excessesIn(trafficIn(facts.nodes, episode).holdings ?? [])
+          .filter((excess) => excess.resource === resource)
+          .map((excess) => ({
+            ...period,
+            nodes: [],
+            text: `the client ${excess.client} held ${formatHeld(excess)}`,
+            ...(resource === 'bufferedBytes' && {
+              briefs: ['a client kept the buffers full'],
+              bufferHolder: excess.client,
+            }),
+            remark: refused > 0 ? `${what} were refused ${times(refused)} because of resource limits` : undefined,
+            ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
+            evidence: [
+              inChart(
+                period,
+                nodeSeries(facts.nodes, charts[resource]),
+                `${formatHeld(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
+              ),
+            ],
+            advice: adviceForDemand(facts, excess),
+          }));
+      }),
+    );
+  },
+  sign: (facts) =>
+    facts.nodes.flatMap(excessWindows).some((window) => overlap(window, facts))
+      ? 'requests accumulated while writes were delayed'
+      : null,
+  against: (facts) => {
+    // The lists are not kept as long as the samples, and earlier releases record no holdings.
+    const isRecorded = facts.nodes.every(({ traffic, samples }) => {
+      const own = during(samples, facts);
+      if (own.length === 0 || own.some(({ limitedCalls }) => limitedCalls === null)) return false;
+      return (
+        during(traffic, facts).length > 0 || own.every(({ watchers, overloadedCalls }) => !watchers && !overloadedCalls)
+      );
+    });
+    return isRecorded
+      ? 'No client held a large part of the capacity for watches, leases, connections or buffers.'
+      : null;
+  },
+};
+
+function excessWindows({ traffic }: NodeFacts) {
+  return traffic.flatMap((window) =>
+    excessesIn(window.holdings ?? []).map(({ resource }) => ({ ...periodOf(window), resource })),
+  );
+}
+
+/** Leaves out buffers that filled while requests waited for a disk or a quorum. */
+function hoardingWindows(facts: IndexedFacts, node: NodeFacts) {
+  const windows = excessWindows(node);
+  if (windows.length === 0) return [];
+  const wasDelayed = backlogTestFor(facts, node);
+  return windows.filter((window) => window.resource !== 'bufferedBytes' || !wasDelayed(window));
+}

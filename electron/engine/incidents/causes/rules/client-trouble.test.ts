@@ -1,0 +1,133 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
+import { withoutClientNames } from '../../bundles/pure/client-names.ts';
+import { withoutKeyNames } from '../../bundles/pure/key-names.ts';
+import { explain } from '../explain.ts';
+import { at, calmDown, facts, named, node, slots, suffer } from '../records-under-test.ts';
+
+beforeEach(calmDown);
+
+const client = (certificate: string) => ({ address: '10.0.0.7', certificate, user: null });
+
+function set(figures: Partial<RecordedSample>, from = 21, end = 41): void {
+  for (const sample of node(2).samples.slice(from, end)) Object.assign(sample, figures);
+}
+
+/** At node-2, from second 20 to second 40. */
+function count(kind: ClientEventKind, name: string, perSecond: number) {
+  set({ [kind]: perSecond });
+  const lists = { clients: [], methods: [], prefixes: [], slowest: [], largest: [] };
+  const [window] = (node(2).traffic ??= [{ atUnixMs: at(40), spanMs: 20_000, ...lists, events: [] }]);
+  window!.events?.push({ ...client(name), kind, prefix: 'billing/', count: perSecond * 20 });
+  return window!;
+}
+
+test.each([
+  ['failedComparisons', 'keyContended'],
+  ['abandonedCalls', 'requestsAbandoned'],
+  ['abandonedLockWaits', 'lockContended'],
+  ['watchLagSeconds', 'slowWatcher'],
+] as const)('a rise in %s is %s, unless it is usual or the disk is slow', (kind, cause) => {
+  count(kind, 'shop', 5);
+  expect(named()).toEqual([cause]);
+  expect(explain(facts).sentence).toContain('shop at 10.0.0.7');
+  set({ fsyncP50Ms: 400 });
+  expect(named()).toEqual(['slowDisk 2']);
+  set({ [kind]: 5, fsyncP50Ms: 1 }, 0, 61);
+  expect(named()).toEqual([]);
+});
+
+test.each([
+  ['expiredLeases', 'jobs', ['keysDeleted']],
+  ['deletedKeys', 'jobs', ['keysDeleted']],
+  ['deletedKeys', 'shop', []],
+  ['openedConnections', 'jobs', []],
+] as const)('empty reads of shop after %s of %s are %j', (kind, name, expected) => {
+  count('emptyReads', 'shop', 3);
+  count(kind, name, 1);
+  expect(named()).toEqual(expected);
+});
+
+test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
+  count('lockWaitSeconds', 'shop', 1).conflicts = [
+    { ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' },
+  ];
+  set({ hasQuorum: 0, commitP99Ms: 1800 }, 30, 34);
+  const { report, causes } = explain(facts);
+  expect(report?.cause).toBe('A client kept a lock');
+  expect(causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients', 'revokeLeases']);
+  expect(report?.clients).toMatchObject([{ client: 'shop at 10.0.0.7', lockWaitSeconds: 20 }]);
+  expect(JSON.stringify(withoutKeyNames(withoutClientNames(facts)))).not.toMatch(/billing|shop|jobs/);
+});
+
+test('retransmissions outweigh a briefly slow disk, but are the cause only if clients suffer', () => {
+  set({ fsyncP50Ms: 70, commitP99Ms: 1200 }, 25, 29);
+  expect(explain(facts).report?.cause).toBe('Slow disk on node-2');
+  set({ tcpRetransmits: 20 });
+  const { verdict, report } = explain(facts);
+  expect([verdict, report?.cause]).toEqual(['unknown', 'Not known']);
+  expect(report?.changes?.[0]).toMatchObject({ signal: 'tcpRetransmits', node: 'node-2', before: 0, others: 0 });
+  set({ abandonedCalls: 1 });
+  expect(explain(facts).report?.cause).toBe('Faulty network to clients');
+});
+
+test('a busy host with a hiccup and new clients shows nothing unusual', () => {
+  set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60, connections: 5 }, 0, 61);
+  set({ commitP99Ms: 400 }, 25, 27);
+  suffer(slots, { connections: 200 });
+  expect(explain(facts)).toMatchObject({
+    verdict: 'quiet',
+    effect: null,
+    report: { figures: [], changes: [{ signal: 'connections' }] },
+  });
+});
+
+test('clients are affected only if a request is, and a rejected request has failed', () => {
+  const figures = () =>
+    explain(facts)
+      .report?.figures.slice(0, 2)
+      .map(({ label, value }) => `${label} ${value}`);
+  set({ commitP99Ms: 900 });
+  expect(figures()).toEqual(['Effect lasted 20 s', 'Failed requests 0']);
+  set({ rejectedCalls: 2 });
+  expect(figures()).toEqual(['Clients affected for 20 s', 'Failed requests 40']);
+});
+
+test('a host that was already busy is not blamed for a new problem', () => {
+  set({ lateMs: 500, cpuWaitMs: 500, callP99Ms: 150, tcpRetransmits: 1 }, 0, 61);
+  count('abandonedCalls', 'shop', 4);
+  set({ failedWrites: 4 });
+  expect(explain(facts).report?.cause).toBe('A client gave up early');
+  count('brokenConnections', 'shop', 2);
+  expect(explain(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
+});
+
+test('a lock is not ruled out by a node that does not count waits', () => {
+  set({ abandonedLockWaits: null });
+  expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
+});
+
+test('a wait that began long before the period is reported without an effect', () => {
+  const window = count('lockWaitSeconds', 'shop', 1);
+  window.spanMs = 200_000;
+  window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 200, revision: 7, prefix: 'billing/' }];
+  const { sentence, effect } = explain(facts);
+  expect(sentence).toMatch(/jobs.*shop.*standby/);
+  expect(effect).toBeNull();
+});
+
+test.each([
+  [19, 'Not known'],
+  [0, 'Slow disk on node-2'],
+])('beside heavy retransmissions, a disk that is slightly slow from second %i on gives "%s"', (from, cause) => {
+  set({ fsyncP50Ms: 55 }, from, 45);
+  set({ tcpRetransmits: 200, commitP99Ms: 1200 });
+  expect(explain(facts).report?.cause).toBe(cause);
+});
+
+test('a rise in empty reads does not outweigh a short freeze', () => {
+  set({ longestPauseMs: 1500, lateMs: 1500, commitP99Ms: 1500 }, 25, 26);
+  set({ emptyReads: 200 });
+  expect(explain(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
+});

@@ -1,0 +1,219 @@
+/** Problems that only clients feel, while every node is healthy. Each is a lasting rise in what the nodes count for clients. */
+import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { advice } from '../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
+import { conflictsIn } from '../conflicts.ts';
+import { trafficIn } from '../culprits.ts';
+import { deletionInWords, deletionsIn } from '../deletions.ts';
+import { clientEventsIn, countOf, ifNone, justBefore, mainParty, rateIn, risesIn } from '../experience.ts';
+import type { IndexedFacts, Sample } from '../facts.ts';
+import { during, endingAt, lengthOf, periodOf, widened } from '../periods.ts';
+import { type Figure, highest, median, total, usual } from '../statistics.ts';
+import { duration, times } from '../words.ts';
+
+const NOISE_MS = 100;
+/** Waiting for this long is not giving up early. */
+const PATIENT_MS = 1000;
+/** Readers miss a key within this time of its deletion. */
+const NOTICE_MS = 5000;
+/** A periodic compare-and-swap that loses, as between Kubernetes' compactors, stays below this rate per second. */
+const MIN_CONFLICT_RATE = 2;
+const MIN_RETRANSMIT_RATE = 1;
+const SLOWED_RATIO = 0.75;
+
+type Rise = ReturnType<typeof risesIn>[number] & ReturnType<typeof mainParty>;
+
+interface Trouble {
+  /** A rise in any of them counts. */
+  readonly kinds: readonly (ClientEventKind | 'tcpRetransmits')[];
+  /** What the kinds count, in the plural. */
+  readonly counted: string;
+  readonly effect: string;
+  readonly nextStep: string;
+  /** Says what happened. null: the rise is harmless, or has another cause. */
+  readonly describe: (facts: IndexedFacts, rise: Rise) => string | null;
+  readonly symptomOf?: Found['symptomOf'];
+}
+
+/** A slow cluster also makes clients collide, give up and lose leases. */
+const SLOW_CLUSTER = [
+  'majorityGone',
+  'slowDisk',
+  'paused',
+  'memoryPressure',
+  'linkCut',
+  'linkLossy',
+  'linkSlow',
+  'clientPortBlocked',
+  'clientNetwork',
+] as const;
+
+function ruleFor({ kinds, counted, effect, nextStep, describe, symptomOf = [] }: Trouble): Cause {
+  const countIn = (sample: Sample) => total(kinds, (kind) => sample[kind]);
+  return {
+    explainsNothing: true,
+    find: (facts) =>
+      kinds
+        .flatMap((kind) => risesIn(facts, (sample) => sample[kind]))
+        .flatMap((rise) => {
+          const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
+          const text = describe(facts, { ...rise, ...mainParty(events) });
+          if (text === null) return [];
+          return {
+            ...periodOf(rise),
+            nodes: [],
+            text,
+            harm: { text: effect, weight: weights.someClients },
+            evidence: [
+              inChart(rise, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes counted ${rise.count} ${counted}.`),
+            ],
+            advice: advice(nextStep, { kind: 'showClients' }),
+            symptomOf: [...SLOW_CLUSTER, ...symptomOf, ...(hasSlowed(facts, rise) ? (['cpuStarved'] as const) : [])],
+          };
+        }),
+    sign: ({ samples }) => (samples.some(countIn) ? `the nodes counted ${total(samples, countIn)} ${counted}` : null),
+    against: (facts) => ifNone(facts, kinds, `The nodes counted no ${counted}.`),
+  };
+}
+
+const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: Figure<Sample>) =>
+  nodes.map(({ samples }) => median(during(samples, period), figure) ?? 0);
+
+/** Whether a time grew on some node. A busy host is always somewhat slow, and that explains no new problem. */
+function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolean {
+  const worst = (period: Period) => Math.max(...typicalIn(facts, period, ms));
+  return worst(rise) > 2 * worst(justBefore(rise)) + NOISE_MS;
+}
+
+const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
+
+/** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
+export const clientNetwork: Cause = {
+  ...ruleFor({
+    kinds: ['tcpRetransmits', 'brokenConnections'],
+    counted: 'TCP retransmissions or broken client connections',
+    effect: 'Some requests were delayed or lost',
+    nextStep:
+      'Check the network between the clients and the hosts, including firewalls, proxies and load balancers. On a host, ss -ti shows which connections retransmit.',
+    symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
+    describe: (facts, rise) => {
+      const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
+      if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
+      const abandoned = rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
+      // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
+      const served = (period: Period) =>
+        total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
+      if (abandoned < 2 && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
+      const broken = total(rise.parts, (one) => one.brokenConnections);
+      if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
+      return rateIn(facts, rise, (one) => one.tcpRetransmits) < MIN_RETRANSMIT_RATE
+        ? null
+        : 'packets were lost between clients and nodes';
+    },
+  }),
+  losesRequests: true,
+};
+
+export const requestsAbandoned = ruleFor({
+  kinds: ['abandonedCalls'],
+  counted: 'abandoned requests',
+  effect: 'Some requests were abandoned',
+  nextStep:
+    "Raise the client's request timeout. If it is already long, check whether the client or its network is slow.",
+  symptomOf: ['clientsLoad', 'requestRefused'],
+  describe: (facts, rise) => {
+    const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
+    const isPrompt = waitedMs < PATIENT_MS / 2 && !hasSlowed(facts, rise);
+    const isNetworkQuiet =
+      total(rise.parts, (one) => (one.tcpRetransmits ?? 0) + (one.brokenConnections ?? 0)) < rise.count / 2;
+    return isPrompt && isNetworkQuiet
+      ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
+      : null;
+  },
+});
+
+export const keyContended = ruleFor({
+  kinds: ['failedComparisons'],
+  counted: 'failed comparisons',
+  effect: 'Conditional writes kept failing',
+  nextStep:
+    'Make the clients read the key again and wait for a random time before they retry, or spread the updates over more keys.',
+  describe: (facts, rise) => {
+    const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
+    const { prefixes, methods } = trafficIn(facts.nodes, rise);
+    // An attempt is a read and a transaction. Either list may lack the row.
+    const transactions = methods.find(({ method }) => method === 'KV/Txn')?.calls.ok ?? Infinity;
+    const attempts = Math.min(
+      transactions,
+      total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
+    );
+    if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * lengthOf(rise)) / 1000)) return null;
+    return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${times(rise.count)}`;
+  },
+});
+
+export const keysDeleted = ruleFor({
+  kinds: ['emptyReads'],
+  counted: 'reads that found no key',
+  effect: 'Reads found no key',
+  nextStep:
+    'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again. You can undo a deletion from the list of changes.',
+  describe: (facts, rise) => {
+    const onset = widened(endingAt(rise.fromUnixMs, 0), NOTICE_MS);
+    const isRead = ({ prefix }: { prefix: string | null }) =>
+      prefix !== null &&
+      (rise.prefix === prefix ||
+        (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
+    const missed = `${rise.who} found no key ${times(rise.count)}`;
+    const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
+    if (expired.length > 0)
+      return `a lease of ${mainParty(expired).who} expired with its keys${rise.under}, and ${missed}`;
+    // A consumer that empties its own queue misses nothing.
+    const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(identityOf));
+    const deleted = clientEventsIn(facts, onset, 'deletedKeys').filter(
+      (row) => isRead(row) && !readers.has(identityOf(row)),
+    );
+    const mass = deletionsIn({ ...facts, ...onset }).find((one) => !rise.prefix || one.prefix === '' || isRead(one));
+    if (mass) return `${deletionInWords(mass).slice(0, -1)}, and ${missed}`;
+    return deleted.length > 0 ? `${mainParty(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
+  },
+  symptomOf: ['leasesRevoked', 'leasesExpired'],
+});
+
+/** Many leases are meant to expire, so their owner must have tried to use them afterwards. */
+export const leasesExpired = ruleFor({
+  kinds: ['expiredLeases'],
+  counted: 'expired leases with keys',
+  effect: 'Some clients lost their leases',
+  nextStep: 'Give the leases a longer time to live, renew them more often, and check whether the client pauses.',
+  symptomOf: ['clientsLoad'],
+  describe: (facts, rise) => {
+    const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(identityOf));
+    const late = total(
+      conflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(identityOf(row))),
+      countOf,
+    );
+    return late < 2 ? null : `${rise.count} leases of ${rise.who}${rise.under} expired before they were renewed`;
+  },
+});
+
+/** A short queue is how a lock works. */
+export const lockContended = ruleFor({
+  kinds: ['abandonedLockWaits'],
+  counted: 'abandoned waits for a lock',
+  effect: 'Some clients could not acquire a lock',
+  nextStep: 'Make the clients hold the lock for less time, or split it into several locks.',
+  symptomOf: ['lockHeld'],
+  describe: (_, { who, under, count }) => `${who} gave up ${times(count)} in the queue of a lock${under}`,
+});
+
+export const slowWatcher = ruleFor({
+  kinds: ['watchLagSeconds'],
+  counted: 'seconds in which a watch stream was behind',
+  effect: 'Some watches fell behind',
+  nextStep: 'Make the client read its events faster or watch fewer keys, and check the bandwidth of its network.',
+  symptomOf: ['clientsLoad', 'clientHoarding'],
+  describe: (_, { who }) => `${who} read watch events more slowly than they were written`,
+});

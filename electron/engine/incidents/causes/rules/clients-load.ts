@@ -1,0 +1,265 @@
+/** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
+import {
+  clientKey,
+  clientName,
+  identityOf,
+  totalOf,
+} from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { bytesOf, rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { counted } from '../../../state/failures/pure/wording.ts';
+import { backlogTestFor, isBacklog } from '../backlog.ts';
+import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
+import { mostly, trafficIn } from '../culprits.ts';
+import { commitMs, usualCommitMs } from '../effect.ts';
+import {
+  atWorst,
+  eventsOf,
+  type IndexedFacts,
+  isCurrent,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  wasAway,
+} from '../facts.ts';
+import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
+import { duration } from '../words.ts';
+import {
+  admittedCalls,
+  adviceForDemand,
+  adviceToLimit,
+  fixForMethod,
+  mainSource,
+  type Source,
+  sourceOfClient,
+  sourceOfRise,
+} from '../load-source.ts';
+import { callsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+
+const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
+const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
+const SLOWER_RATIO = 2;
+const LASTING_MS = 1500;
+/** A client may rest between two large reads. */
+const REST_MS = 3000;
+/** A read is costly if it keeps the node busy for this long at a time. */
+const COSTLY_MS = 100;
+/** Faster calls are not slow, however fast they usually are. */
+const SLOW_CALL_MS = 20;
+/** So many requests at once, at this rate, are a flood even if the records have no calmer time. */
+const FLOOD = { concurrent: 100, perSecond: 500 };
+/** A client with fewer watches gets many events only because of what others write. */
+const MANY_WATCHES = 1000;
+/** An event is larger than its write, because it has revisions and may have the previous value. */
+const EVENT_TO_WRITE_RATIO = 4;
+/** Events grow in proportion to writes, so a writer explains them only if this share of the writes is new. */
+const NEW_WRITES_RATIO = 0.5;
+/** Opening a watch and closing its stream count as one call each. */
+const CALLS_PER_WATCH = 2;
+
+/** All requests, except those that a limit refuses. Older nodes count only reads and writes of keys. */
+function requests(sample: Sample): number {
+  const calls = totalOf(callsIn(sample) ?? {}) - (sample.limitedCalls ?? 0);
+  return (Math.max(calls, (sample.writes ?? 0) + (sample.reads ?? 0)) * 1000) / sample.spanMs;
+}
+
+/** Many requests wait, and neither for the disk nor for the network. */
+function isFlooded(sample: Sample): boolean {
+  const tookMs = sample.callP50Ms ?? 0;
+  const ioMs = Math.max(sample.fsyncP50Ms ?? 0, ...sample.peers.map(({ roundTripMs }) => roundTripMs ?? 0));
+  const rate = requests(sample);
+  return rate >= FLOOD.perSecond && (rate * tookMs) / 1000 >= FLOOD.concurrent && tookMs > 5 * ioMs;
+}
+
+/** Nodes of earlier releases count only the bytes of writes. */
+const bytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
+  (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
+
+export const clientsLoad: Cause = {
+  needsFineSamples: true,
+  find: (facts) => {
+    // Summed over the cluster: clients that move from one node to another do not add load.
+    const usually = (figure: Figure<Sample>) => total(facts.nodes, ({ samples }) => usual(samples, figure));
+    const mostRequests = limitOver(usually(requests), REQUESTS_PER_SECOND);
+    const mostBytes = limitOver(usually(bytes), BYTES_PER_SECOND);
+    const slowMs = (usualCommitMs(facts) ?? 0) * SLOWER_RATIO;
+    const usualCallMs = highest(facts.nodes, ({ samples }) => usual(samples, ({ callP99Ms }) => callP99Ms ?? 0));
+    const slowCallMs = Math.max(SLOW_CALL_MS, (usualCallMs ?? 0) * SLOWER_RATIO);
+    const busy = facts.nodes.flatMap((node) => {
+      const isCostly = costlyReads(node);
+      return node.samples.filter(
+        (sample) =>
+          requests(sample) >= mostRequests || bytes(sample) >= mostBytes || isFlooded(sample) || isCostly(sample),
+      );
+    });
+    // Those who read much may write nothing, and the writers may call another node.
+    const isSlower = (sample: Sample) =>
+      (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
+      (sample.callP99Ms ?? 0) > slowCallMs ||
+      isFlooded(sample) ||
+      facts.nodes.some(({ samples }) => during(samples, sample).some((one) => (commitMs(one) ?? 0) > slowMs));
+    const waves = episodesOf(busy, REST_MS)
+      .filter(
+        ({ parts }) =>
+          total(parts, lengthOf) >= LASTING_MS || parts.some((one) => bytes(one) >= BYTES_PER_SECOND.atMost),
+      )
+      .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
+      .filter((episode) => !isBacklog(facts, episode))
+      .map((episode) => ({ ...episode, fromUnixMs: arrivalOf(facts, episode) }));
+    return episodesOf(waves, 0).map((group) => {
+      const episode = { ...group, parts: group.parts.flatMap(({ parts }) => parts) };
+      const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
+      const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
+      return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
+    });
+  },
+  against: (facts) =>
+    // Under steady heavy load, the records cannot show how fast the cluster would be without it.
+    isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
+      ? atWorst(facts, requests, (rate) => {
+          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} per second`;
+          return `Commits did not slow down after a rise in load; a node handled at most ${most}.`;
+        })
+      : null,
+};
+
+/**
+ * Requests are counted when they finish. If a client's requests were queued behind its own responses, its load began
+ * when they arrived, which can be many seconds earlier.
+ */
+function arrivalOf(facts: IndexedFacts, episode: Episode<Sample>): number {
+  const arrivals = episode.parts.map(({ fromUnixMs, callP99Ms }) => fromUnixMs - (callP99Ms ?? 0));
+  const queued = { fromUnixMs: lowest(arrivals, (at) => at) ?? episode.fromUnixMs, toUnixMs: episode.fromUnixMs };
+  if (lengthOf(queued) < LASTING_MS) return episode.fromUnixMs;
+  const source = mainSource(trafficIn(facts.nodes, episode).clients, rankings.bytes);
+  const filledBuffers = trafficIn(facts.nodes, queued).holdings?.some(
+    (held) =>
+      held.excessive?.includes('bufferedBytes') && source?.rows.some((row) => clientKey(row) === clientKey(held)),
+  );
+  const wasStalled = (node: NodeFacts) =>
+    longestPauseMs(node, queued) > lengthOf(queued) / 2 || backlogTestFor(facts, node)(queued);
+  return filledBuffers && !facts.nodes.some(wasStalled) ? queued.fromUnixMs : episode.fromUnixMs;
+}
+
+/** Finds the samples in which the slowest call was a read, and took as long as the node was busy with one task. */
+function costlyReads(node: NodeFacts): (sample: Sample) => boolean {
+  const ownWork = episodesOf([...eventsOf(node, 'snapshotTaken'), ...eventsOf(node, 'snapshotFetched')]);
+  return (sample) => {
+    const pauseMs = sample.longestPauseMs ?? 0;
+    const wasBusy = pauseMs >= COSTLY_MS && (sample.cpuRunMs ?? 0) >= pauseMs * 0.8;
+    if (!wasBusy || !sample.reads || wasAway(node, sample) || during(ownWork, sample).length > 0) return false;
+    const [slowest] = trafficIn([node], sample).slowest;
+    return slowest?.method === 'KV/Range' && slowest.tookMs >= pauseMs / 2;
+  };
+}
+
+/** A request that waits behind a costly read is just as slow, so similar reads of two applications identify neither. */
+function costliestRead({ slowest }: Traffic): Traffic['slowest'][number] | undefined {
+  const reads = slowest.filter(({ method }) => method === 'KV/Range' || method === 'KV/Txn');
+  const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
+  const applications = new Set(similar.map(({ client }) => identityOf(client)));
+  // A transaction may be a costly read, or a write that only waited.
+  return applications.size === 1 ? similar.find(({ method }) => method === 'KV/Range') : undefined;
+}
+
+const PAGINATE = 'make it paginate its reads, or use a watch instead of polling';
+const SEND_LESS = 'make it send fewer and smaller requests';
+const RESUME_WATCHES = 'make it keep its watches open, and resume them from the last revision that it received';
+
+interface Shape {
+  readonly isByCount: boolean;
+  readonly isByBytes: boolean;
+  readonly usualRequests: number;
+}
+
+function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usualRequests }: Shape): Found {
+  const samples = facts.nodes.map((node) => during(node.samples, widened(period, -1)));
+  const rate = (figure: Figure<Sample>) =>
+    total(samples.flat(), (sample) => (figure(sample) ?? 0) * sample.spanMs) / lengthOf(period);
+  const sent = rate(({ sentBytes, spanMs }) => ((sentBytes ?? 0) * 1000) / spanMs);
+  const isRead = !isByCount && (!isByBytes || sent > rate(bytes) / 2);
+  const traffic = trafficIn(facts.nodes, period);
+  const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
+  const caller =
+    worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
+  const reader = worst ? sourceOfClient(worst.client, traffic) : null;
+  const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
+  const example = worst && {
+    ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
+    text: `One request from ${caller} transferred ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
+  };
+  const fix = fixForMethod(traffic, isByCount ? admittedCalls : rankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
+  const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
+  return {
+    ...periodOf(period),
+    nodes: [],
+    text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes) - sent)} per second`}`,
+    ...(isByCount || isByBytes
+      ? blame(facts, period, { traffic, isByCount, fix })
+      : {
+          remark: caller && `mainly ${caller}`,
+          advice: adviceToLimit(facts, reader, { period, fix: PAGINATE }),
+        }),
+    evidence: [
+      ...(example && !isByCount && !isMostlyEvents(traffic)
+        ? [inChart(example, nodeSeries(facts.nodes, 'callP99Ms'), example.text)]
+        : []),
+      inChart(
+        period,
+        nodeSeries(facts.nodes, isCurrent(facts) ? 'callsPerSecond' : 'writesPerSecond'),
+        `Clients usually send ${Math.round(usualRequests)} requests per second.`,
+      ),
+      inChart(
+        period,
+        nodeSeries(facts.nodes, 'pendingRequests'),
+        `Up to ${counted(waiting, 'request')} waited at one node.`,
+      ),
+    ],
+  };
+}
+
+const isWatch = ({ method }: Traffic['methods'][number]) => method === 'Watch/Watch';
+
+function isMostlyEvents({ methods }: Traffic): boolean {
+  return (methods.find(isWatch)?.sentBytes ?? 0) > total(methods, bytesOf) / 2;
+}
+
+/** Events are attributed to the writer, unless a client multiplies them with its watches or replays the history. */
+function blame(
+  facts: IndexedFacts,
+  period: Period,
+  { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
+): Pick<Found, 'remark' | 'advice'> {
+  const { nodes } = facts;
+  const ranking = isByCount ? admittedCalls : rankings.bytes;
+  const naming = (source: Source | null, step: string, by = ranking) => ({
+    remark: mostly(source?.name ?? null, traffic, by),
+    advice: adviceToLimit(facts, source, { period, fix: step }),
+  });
+  const main = sourceOfRise(nodes, period, ranking);
+  if (!isMostlyEvents(traffic)) return naming(main, fix);
+  const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
+  const amount = total(held ?? [], ({ watches }) => watches);
+  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
+  const maxBytesPerWatch = total(traffic.clients, received) * EVENT_TO_WRITE_RATIO;
+  const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
+  if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {
+    const excess = { client: main.name, resource: 'watches', amount } as const;
+    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForDemand(facts, excess) };
+  }
+  if (isByCount) return naming(main, SEND_LESS);
+  if (main && copies > Math.max(1, amount)) {
+    // A watch that stays open also receives this much after a range delete, through no fault of its own.
+    const reopensWatches =
+      Math.min(total(main.rows, rankings.calls), total(traffic.methods.filter(isWatch), rankings.calls)) >
+      Math.max(1, amount) * CALLS_PER_WATCH;
+    return reopensWatches ? naming(main, RESUME_WATCHES) : naming(null, SEND_LESS);
+  }
+  const allWatches = total(nodes, ({ samples }) => highest(during(samples, period), ({ watchers }) => watchers) ?? 0);
+  const areLive = (traffic.methods.find(isWatch)?.sentBytes ?? 0) <= maxBytesPerWatch * Math.max(1, amount, allWatches);
+  const writer = areLive ? sourceOfRise(nodes, period, received, NEW_WRITES_RATIO) : null;
+  return naming(writer, SEND_LESS, writer ? received : ranking);
+}

@@ -1,0 +1,118 @@
+/** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
+import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { waitsForCpu } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
+import { neighbourOf, remarks } from '../culprits.ts';
+import {
+  atWorst,
+  type IndexedFacts,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  standsOut,
+  wasAway,
+} from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
+import { signAbove } from '../signs.ts';
+import { type Figure, median, total } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const DENIED_RATIO = 0.4;
+const STOLEN_RATIO = 0.2;
+/** A sample of ten seconds counts if half of it was bad. */
+const JUDGED_MS = 5000;
+const LEAST_DENIED_MS = 1200;
+/** A node that moves this much for its clients wants more CPU than the others, so it also waits more. */
+const LOADED_BYTES_PER_SECOND = 2e6;
+
+const clientBytes = ({ receivedBytes, sentBytes, spanMs }: Sample) =>
+  (((receivedBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
+
+/**
+ * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
+ * single pause counts too.
+ */
+function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: Sample): number | null {
+  if (lateMs === null || cpuRunMs === null) return null;
+  return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (pauseMs ?? 0));
+}
+
+const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * DENIED_RATIO;
+
+export const cpuStarved: Cause = {
+  needsFineSamples: true,
+  find: (facts) =>
+    facts.nodes.flatMap((node) =>
+      episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
+        .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
+        .map((episode) => starvation(facts, node, episode))
+        .concat(lastingStarvation(facts, node)),
+    ),
+  sign: (facts) =>
+    signAbove(facts, (sample) => Number(waitsForCpu(sample)), { limit: 1, say: () => 'had to wait for a CPU' }) ??
+    signAbove(facts, ({ stolenRatio }) => stolenRatio, {
+      limit: STOLEN_RATIO,
+      say: (ratio) => `lost ${percent(ratio)} of its CPUs to the hypervisor`,
+    }) ??
+    signAbove(facts, ({ cpuRatio }) => cpuRatio, {
+      limit: BUSY_CPU_RATIO,
+      say: (ratio) => `ran on a host that was ${percent(ratio)} busy`,
+    }),
+  against: (facts) =>
+    atWorst(
+      facts,
+      deniedMs,
+      (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${duration(ms)}.`,
+    ),
+};
+
+/** The node gets too little CPU time to record anything, but its host reports why. */
+function lastingStarvation(facts: IndexedFacts, node: NodeFacts): Found[] {
+  const { standstill, present, name, hostName } = node;
+  if (standstill === null || present?.shortage !== 'cpu') return [];
+  const proof = `${name} records nothing, and its control group is waiting for a CPU.`;
+  return [
+    {
+      ...standstill,
+      nodes: [node],
+      text: `${name} on ${hostName} was starved of CPU`,
+      evidence: [inChart(standstill, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+    },
+  ];
+}
+
+function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
+  const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
+  const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
+  const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
+  const ownLoad =
+    (median(episode.parts, clientBytes) ?? 0) >= LOADED_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
+  const isStolen = (stolen ?? 0) >= STOLEN_RATIO;
+  return {
+    ...periodOf(episode),
+    nodes: [node],
+    text: `${node.name} on ${node.hostName} was starved of CPU`,
+    strength: {
+      cpuRatio: 1 - total(episode.parts, ({ lateMs }) => lateMs) / lengthOf(episode),
+      stalledMs: longestPauseMs(node, episode),
+    },
+    remark: remarks(
+      `it waited for a CPU ${share(deniedMs)} of the time`,
+      isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
+    ),
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries(facts.nodes, 'eventLoopLagMs'),
+        `The event loop of ${node.name} was late for ${share(({ lateMs }) => lateMs)} of the time and ran for ${share(({ cpuRunMs }) => cpuRunMs)}.`,
+      ),
+      inChart(
+        episode,
+        hostSeries(node, 'cpuRatio'),
+        `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
+      ),
+    ],
+    details: { isHostShort: isStolen },
+    symptomOf: standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'],
+  };
+}

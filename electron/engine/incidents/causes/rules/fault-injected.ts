@@ -1,0 +1,91 @@
+/** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
+import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { advice } from '../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
+import { eventsOf, type IndexedFacts } from '../facts.ts';
+import { signOfInterruption } from '../links.ts';
+import { endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
+import { highest, lowest } from '../statistics.ts';
+import { namesOf } from '../words.ts';
+
+const CLOCK_DOUBT_MS = 250;
+
+export const faultInjected: Cause = {
+  find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
+  against: (facts) => {
+    // A host holds pauses and packet faults, so the node does not record those of another console.
+    const mayBeOnHost =
+      signOfInterruption(facts) !== null ||
+      facts.nodes.some(({ standstill }) => standstill !== null) ||
+      facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= LONG_PAUSE_MS);
+    return mayBeOnHost ? null : 'Neither this console nor a node recorded an injected fault.';
+  },
+};
+
+const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>
+  toUnixMs >= nowUnixMs
+    ? undefined
+    : advice('The fault has ended. No action is needed if the cluster is healthy.', { kind: 'showStatus' });
+
+/** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */
+function recorded(facts: IndexedFacts) {
+  const held = facts.nodes.flatMap((node) =>
+    eventsOf(node, 'faultInjected').map(({ faultId, text, atUnixMs }) => {
+      const told = eventsOf(node, 'faultEnded').filter((event) => event.faultId === faultId);
+      const ends = [...told, ...node.absences].filter(({ toUnixMs }) => toUnixMs >= atUnixMs);
+      const toUnixMs = Math.max(atUnixMs, lowest(ends, ({ fromUnixMs }) => fromUnixMs) ?? facts.nowUnixMs);
+      return { fromUnixMs: atUnixMs, toUnixMs, faultId, text, node, isEndTold: told.length > 0 };
+    }),
+  );
+  return Map.groupBy(held, ({ faultId }) => faultId);
+}
+
+function ofThisConsole(facts: IndexedFacts): Found[] {
+  const byId = recorded(facts);
+  return facts.faults.map(({ faultId, kind, nodeIds, title, toUnixMs, ...known }) => {
+    const held = byId.get(faultId) ?? [];
+    const fromUnixMs = lowest(held, (one) => one.fromUnixMs) ?? known.fromUnixMs;
+    const brief = `injected ${kind ? faultName(kind) : 'fault'}`;
+    // A console that was closed does not know that another one has healed the fault.
+    const toldEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
+    const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, toldEnd ?? toUnixMs ?? facts.nowUnixMs) };
+    // One order can place a fault on each of several nodes.
+    const alike = facts.faults.filter(
+      (one) => one.kind === kind && overlap(period, { ...one, toUnixMs: one.toUnixMs ?? facts.nowUnixMs }),
+    );
+    const holders = facts.nodes.filter(({ nodeId }) => alike.some((one) => one.nodeIds?.includes(nodeId)));
+    const act = facts.acts.find(
+      (one) =>
+        ['faultInject', 'drillRun'].includes(one.kind) &&
+        overlap(one, widened(endingAt(fromUnixMs, 0), CLOCK_DOUBT_MS)),
+    );
+    return {
+      ...period,
+      nodes: [],
+      fault: { kind, nodeIds },
+      briefs: holders.length === 1 ? [`${brief} on ${namesOf(holders)}`, brief] : [brief],
+      text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
+      evidence: [
+        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
+        ...(act ? [inAudit(act)] : []),
+      ],
+      advice: adviceFor(facts, period),
+    };
+  });
+}
+
+function ofOtherConsoles(facts: IndexedFacts): Found[] {
+  return [...recorded(facts)]
+    .filter(([faultId]) => !facts.faults.some((fault) => fault.faultId === faultId))
+    .flatMap(([, held]) => episodesOf(held, 0))
+    .map((episode) => ({
+      ...periodOf(episode),
+      nodes: [],
+      fault: { nodeIds: episode.parts.map(({ node }) => node.nodeId) },
+      text: `${namesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
+      evidence: episode.parts.map((one) => inJournal(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
+      advice: adviceFor(facts, episode),
+    }));
+}

@@ -1,0 +1,71 @@
+/** A client repeatedly compacted recent history, so watches could not resume and reads of a revision failed. */
+import { isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { adviceForDemand } from '../load-source.ts';
+import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import type { IndexedFacts } from '../facts.ts';
+import { mainSource } from '../load-source.ts';
+import { during, episodesOf, periodOf, widened } from '../periods.ts';
+import { total } from '../statistics.ts';
+import { duration, times } from '../words.ts';
+
+/** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */
+const RECENT_MS = 30_000;
+/** Covers a job that runs once a minute. */
+const MAX_GAP_MS = 70_000;
+/** An operator who frees space compacts twice. */
+const MIN_COMPACTIONS = 3;
+const MIN_FAILURES = 3;
+/** The lists are recorded every five seconds, so failures may have lasted this much longer. */
+const WINDOW_MS = 5000;
+
+const failuresIn = ({ nodes }: IndexedFacts) =>
+  nodes.flatMap(({ traffic }) => traffic.filter(({ compactedCalls }) => compactedCalls));
+
+/** Compactions at a revision that did not exist `RECENT_MS` earlier. */
+function earlyCompactions({ nodes }: IndexedFacts, period: Period) {
+  return nodes.flatMap(({ traffic, samples }) =>
+    during(traffic, period).flatMap(({ compactions = [], toUnixMs }) => {
+      const [earlier] = during(samples, { fromUnixMs: toUnixMs - RECENT_MS, toUnixMs });
+      return compactions.filter((one) => !isConsole(one) && one.revision > (earlier?.revision ?? Infinity));
+    }),
+  );
+}
+
+export const historyCompacted: Cause = {
+  explainsNothing: true,
+  find: (facts) =>
+    episodesOf(failuresIn(facts), MAX_GAP_MS).flatMap((episode) => {
+      const failures = total(episode.parts, ({ compactedCalls = 0 }) => compactedCalls);
+      const compactions = earlyCompactions(facts, widened(episode, WINDOW_MS));
+      const count = total(compactions, (one) => one.count);
+      if (failures < MIN_FAILURES || count < MIN_COMPACTIONS) return [];
+      const client = mainSource(mergeCompactions(compactions), (one) => one.count)?.name;
+      const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
+      const failed = `reads asked for a compacted revision ${times(failures)}`;
+      return {
+        ...period,
+        nodes: [],
+        text: `${client ? `the client ${client}` : 'several clients'} compacted the history ${times(count)}`,
+        remark: `less than ${duration(RECENT_MS)} of history remained, and watches or ${failed}`,
+        harm: { text: 'Some watches or reads were rejected', weight: weights.slow },
+        evidence: [inChart(period, nodeSeries(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
+        advice: adviceForDemand(facts, { resource: 'history', client: client ?? undefined }),
+      };
+    }),
+  sign: (facts) => {
+    const windows = facts.nodes.flatMap(({ traffic }) => during(traffic, facts));
+    const count = total(windows, ({ compactedCalls = 0 }) => compactedCalls);
+    return count > 0 ? `clients asked for a compacted revision ${times(count)}` : null;
+  },
+  against: (facts) =>
+    // Earlier releases count neither limited calls nor cancelled watches. The lists expire before the samples do.
+    facts.nodes.every(({ samples, traffic }) =>
+      during(samples, facts).every(
+        (sample) => sample.limitedCalls !== null && (!sample.rejectedCalls || during(traffic, sample).length > 0),
+      ),
+    )
+      ? 'No watch or read asked for a compacted revision.'
+      : null,
+};

@@ -1,0 +1,78 @@
+/** Both nodes were running, and one of them heard nothing from the other. */
+
+import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { type Cause, inJournal, type Silence } from '../cause.ts';
+import {
+  hasFlaws,
+  interruptions,
+  type LinkEpisode,
+  longestSilenceMs,
+  placeOf,
+  reportsIn,
+  signOfInterruption,
+  SLOW_TRIP_MS,
+} from '../links.ts';
+import { during, endingAt, lengthOf, periodOf } from '../periods.ts';
+import { median } from '../statistics.ts';
+import { duration } from '../words.ts';
+
+/** A starved node can leave one of its connections unread for this long. */
+const UNREAD_MS = 4000;
+/** A node that keeps pausing for this long can lose its connections and be too slow to establish new ones. */
+const STALLING_MS = 250;
+/** A new connection, or a burst of data, can delay heartbeats by this many round trips. */
+const DELAY_TRIPS = 4;
+const SURROUNDING_MS = 10_000;
+
+/** The link was so slow before and after the silence that a few round trips account for it. */
+function isOnlyDelayed(link: LinkEpisode): boolean {
+  const reports = link.sender.reports.filter(({ by }) => by === link.receiver.nodeId);
+  const limitMs = Math.max(SLOW_TRIP_MS, longestSilenceMs(link) / DELAY_TRIPS);
+  return [link.fromUnixMs, link.toUnixMs + SURROUNDING_MS].every(
+    (end) => (median(during(reports, endingAt(end, SURROUNDING_MS)), ({ roundTripMs }) => roundTripMs) ?? 0) >= limitMs,
+  );
+}
+
+const hasStallingEnd = (link: LinkEpisode) =>
+  [link.sender, link.receiver].some(
+    ({ samples }) => (median(during(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= STALLING_MS,
+  );
+
+/** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
+function silenceOf(link: LinkEpisode): Silence {
+  const [first] = link.parts;
+  const fromUnixMs = first ? first.toUnixMs - (first.silentMs ?? 0) : link.fromUnixMs;
+  const toUnixMs = Math.min(link.toUnixMs, fromUnixMs + longestSilenceMs(link));
+  return { from: link.sender.memberSlot, to: link.receiver.memberSlot, fromUnixMs, toUnixMs };
+}
+
+export const linkCut: Cause = {
+  find: (facts) =>
+    interruptions(facts)
+      .filter(({ cut, stuck }) => stuck.length === 0 && cut.some((link) => !isOnlyDelayed(link)))
+      .map(({ cut, ...period }) => {
+        const { nodes, words } = placeOf(cut);
+        const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
+        const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
+        const mayBeStarvation = lengthOf(period) <= UNREAD_MS || cut.every(hasStallingEnd);
+        return {
+          ...periodOf(period),
+          nodes,
+          strength: { silences: cut.map(silenceOf) },
+          text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
+          remark: isOneWay ? `nothing arrived ${ways}` : undefined,
+          evidence: cut.map((link) =>
+            inJournal(
+              link,
+              link.receiver,
+              `${link.receiver.name} received nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
+            ),
+          ),
+          symptomOf: mayBeStarvation ? ['cpuStarved'] : [],
+        };
+      }),
+  isFoundAsAnother: hasFlaws,
+  sign: (facts) => signOfInterruption(facts),
+  against: (facts) =>
+    reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
+};

@@ -1,0 +1,103 @@
+/** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
+import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { type Cause, inChart, nodeSeries } from '../cause.ts';
+import { type IndexedFacts, isUnread, longestPauseMs, type Sample, wasAway } from '../facts.ts';
+import {
+  hasCuts,
+  hasFlaws,
+  interruptions,
+  lateAfterMs,
+  type LinkEpisode,
+  linksOf,
+  longestSilenceMs,
+  placeOf,
+  reportsIn,
+  signOfInterruption,
+  SLOW_TRIP_MS,
+} from '../links.ts';
+import { during, episodesOf, lengthOf, periodOf } from '../periods.ts';
+import { signOnHost } from '../signs.ts';
+import { median, total, usual } from '../statistics.ts';
+import { duration, namesOf } from '../words.ts';
+
+const LASTING_MS = 2500;
+const LEAST_LOST = 3;
+/** With random loss, at least this share of the round trips stays short. A full queue delays all of them. */
+const FAST_TRIPS_RATIO = 0.25;
+
+const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
+const retransmits = ({ tcpRetransmits }: Sample) => tcpRetransmits;
+const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isUnread(sender) ? receiver : sender);
+const resentOn = (link: LinkEpisode) => total(during(recordedEnd(link).samples, link), retransmits);
+const isLossy = (link: LinkEpisode) =>
+  lostOn(link) >= LEAST_LOST || (lengthOf(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
+
+/** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
+function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
+  const lost = total(links, lostOn);
+  const arrived = total(links, ({ parts }) => total(parts, ({ heartbeats }) => heartbeats));
+  return lost < LEAST_LOST ? {} : { lossRatio: lost / (lost + arrived) };
+}
+
+/**
+ * Packet loss also keeps the console from reading the sender's record. The receiver then keeps retransmitting while
+ * heartbeats arrive. A stalled process does not cause that, because its kernel still acknowledges segments.
+ */
+function seenFromOneEnd(facts: IndexedFacts): LinkEpisode[] {
+  return linksOf(facts).flatMap(({ sender, receiver, reports }) => {
+    if (!isUnread(sender) || sender.present?.shortage) return [];
+    const usualRetransmits = usual(receiver.samples, retransmits) ?? 0;
+    const late = reports
+      .filter((report) => (report.silentMs ?? 0) <= MAX_SILENCE_MS && !wasAway(receiver, report))
+      .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
+      .filter(({ silentMs, pauseMs }) => (silentMs ?? 0) - pauseMs >= lateAfterMs(facts));
+    return episodesOf(late, LASTING_MS).flatMap((episode) => {
+      const heard = episode.parts.filter(({ heartbeats }) => heartbeats);
+      const fast = heard.filter(({ roundTripMs }) => roundTripMs !== null && roundTripMs < SLOW_TRIP_MS);
+      const resent =
+        median(
+          heard.flatMap((report) => during(receiver.samples, report)),
+          retransmits,
+        ) ?? 0;
+      const isLoss =
+        fast.length >= Math.max(LEAST_LOST, heard.length * FAST_TRIPS_RATIO) && resent > 2 * usualRetransmits;
+      return isLoss ? { ...episode, sender, receiver } : [];
+    });
+  });
+}
+
+function lossyGroups(facts: IndexedFacts) {
+  return [
+    ...interruptions(facts).filter(({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy)),
+    ...episodesOf(seenFromOneEnd(facts), 0),
+  ];
+}
+
+export const linkLossy: Cause = {
+  losesRequests: true,
+  find: (facts) =>
+    lossyGroups(facts).map((group) => {
+      const { nodes, words } = placeOf(group.parts);
+      const unread = namesOf(nodes.filter(isUnread));
+      const evidence = group.parts.map((link) => {
+        const { sender, receiver } = link;
+        const missed = `${receiver.name} waited up to ${duration(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
+        return inChart(
+          link,
+          nodeSeries([sender, receiver], 'slowestPeerMs'),
+          `${missed}; ${recordedEnd(link).hostName} retransmitted ${resentOn(link)} TCP segments.`,
+        );
+      });
+      return {
+        ...periodOf(group),
+        nodes,
+        strength: lossOn(group.parts),
+        text: `${words} lost packets`,
+        remark: unread ? `pauses of the host cannot be excluded without the flight record of ${unread}` : undefined,
+        evidence,
+      };
+    }),
+  isFoundAsAnother: (facts) => hasFlaws(facts) || hasCuts(facts),
+  sign: (facts) => signOfInterruption(facts) ?? signOnHost(facts, ['network']),
+  against: (facts) => (reportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
+};

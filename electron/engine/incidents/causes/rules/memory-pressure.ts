@@ -1,0 +1,133 @@
+/** A node stalled while its control group or its host had no memory left. The kernel then reclaims or throttles. */
+import {
+  FULL_CGROUP_RATIO,
+  FULL_MEMORY_RATIO,
+  LONG_PAUSE_MS,
+} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
+import { neighbourOf, remarks } from '../culprits.ts';
+import { ifExitsAreKnown } from '../endings.ts';
+import { atWorst, type IndexedFacts, type NodeFacts, type Sample, wasAway } from '../facts.ts';
+import { episodesOf, overlap, periodOf } from '../periods.ts';
+import { signAbove } from '../signs.ts';
+import { highest, total } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const FULL_HEAP_RATIO = 0.9;
+const BLIND_MS = 2000;
+const LATE_RATIO = 0.4;
+/** The kernel counts only part of a stall as waiting for memory, and the rest as waiting for the disk or a CPU. */
+const WAITING_RATIO = 0.2;
+const BETWEEN_STALLS_MS = 5000;
+
+const isGroupFull = ({ cgroupMemoryRatio }: Sample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
+const isFull = (sample: Sample) => isGroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
+const isStalled = ({ longestPauseMs, lateMs, spanMs }: Sample) =>
+  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * LATE_RATIO;
+
+export const memoryPressure: Cause = {
+  find: (facts) => facts.nodes.flatMap(stallsOf),
+  sign: signOfFullMemory,
+  against: memoryInUse,
+};
+
+export function signOfFullMemory(facts: IndexedFacts): string | null {
+  const used = (limit: number, what: string) => ({
+    limit,
+    say: (ratio: number) => `saw ${percent(ratio)} of ${what} in use`,
+  });
+  return (
+    signAbove(facts, (one) => one.cgroupMemoryRatio, used(FULL_CGROUP_RATIO, "its control group's memory")) ??
+    signAbove(facts, (one) => one.memoryUsedRatio, used(FULL_MEMORY_RATIO, "its host's memory")) ??
+    signAbove(facts, (one) => one.heapUsedRatio, used(FULL_HEAP_RATIO, 'its heap')) ??
+    signOfLimit(facts)
+  );
+}
+
+const watchdogExits = ({ absences }: NodeFacts) => absences.filter(({ exitReason }) => exitReason === 'watchdog');
+
+/** A frozen node measures nothing, and its memory is free again after a restart. */
+const wasFrozen = (node: NodeFacts, period: Period) =>
+  [node.standstill ?? [], watchdogExits(node)].flat().some((freeze) => overlap(freeze, period));
+
+function signOfLimit(facts: IndexedFacts): string | null {
+  const node = facts.nodes.find(
+    (one) => wasFrozen(one, facts) && one.samples.some((sample) => sample.cgroupMemoryRatio),
+  );
+  return node ? `${node.name} has a memory limit, and could not measure its usage while it was frozen` : null;
+}
+
+/** null: a node did not measure its control group, or could measure nothing while it stalled. */
+export function memoryInUse(facts: IndexedFacts): string | null {
+  const isBlind =
+    facts.nodes.some((node) => wasFrozen(node, facts)) ||
+    facts.samples.some(({ longestPauseMs }) => (longestPauseMs ?? 0) >= BLIND_MS);
+  const host = atWorst(facts, (one) => one.memoryUsedRatio, percent);
+  const group = atWorst(
+    facts,
+    (one) => one.cgroupMemoryRatio,
+    (ratio) => (ratio === 0 ? 'no control group had a limit' : `the fullest control group used ${percent(ratio)}`),
+  );
+  return isBlind || !host || !group
+    ? null
+    : ifExitsAreKnown(facts, `The fullest host used ${host} of its memory, and ${group}.`);
+}
+
+/** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
+type Stall = Period & { readonly full: readonly Sample[]; readonly waitedMs: number };
+
+/** 0: unknown, or too short to account for a stall between the two samples. */
+function waitedBetween(before: Sample | undefined, after: Sample | undefined): number {
+  if (!before || !after || before.memoryWaitTotalMs === null || after.memoryWaitTotalMs === null) return 0;
+  const waitedMs = after.memoryWaitTotalMs - before.memoryWaitTotalMs;
+  return waitedMs >= (after.toUnixMs - before.toUnixMs) * WAITING_RATIO ? waitedMs : 0;
+}
+
+const fullOf = (...samples: (Sample | undefined)[]) => samples.flatMap((one) => (one && isFull(one) ? one : []));
+
+function memoryStalls(node: NodeFacts): Stall[] {
+  const { samples, standstill, present } = node;
+  // A sample is taken after its stall, when the memory may be free again.
+  const sampled = samples.flatMap((sample, at) =>
+    isStalled(sample) && !wasAway(node, sample)
+      ? { ...periodOf(sample), full: fullOf(sample, samples[at - 1]), waitedMs: waitedBetween(samples[at - 1], sample) }
+      : [],
+  );
+  const fatal = watchdogExits(node).map((exit) => {
+    const before = samples.findLast(({ fromUnixMs }) => fromUnixMs < exit.fromUnixMs);
+    const after = samples.find(({ toUnixMs }) => toUnixMs > exit.toUnixMs);
+    return { ...periodOf(exit), full: fullOf(before), waitedMs: waitedBetween(before, after) };
+  });
+  const past = [...sampled, ...fatal].filter(({ full, waitedMs }) => full.length > 0 || waitedMs > 0);
+  const full = fullOf(samples.at(-1));
+  return standstill && (full.length > 0 || present?.shortage === 'memory')
+    ? [...past, { ...standstill, full, waitedMs: 0 }]
+    : past;
+}
+
+function describe(full: readonly Sample[], waitedMs: number): string {
+  if (full.some(isGroupFull))
+    return `its control group used ${percent(highest(full, (one) => one.cgroupMemoryRatio))} of its limit`;
+  if (full.length > 0) return `its host used ${percent(highest(full, (one) => one.memoryUsedRatio))} of its memory`;
+  return waitedMs > 0
+    ? `processes in its slice waited ${duration(waitedMs)} for memory`
+    : 'its control group was waiting for memory';
+}
+
+function stallsOf(node: NodeFacts): Found[] {
+  const { name, hostName } = node;
+  return episodesOf(memoryStalls(node), BETWEEN_STALLS_MS).map(({ parts, ...period }) => {
+    const full = parts.flatMap((stall) => stall.full);
+    const waitedMs = total(parts, (stall) => stall.waitedMs);
+    const use = describe(full, waitedMs);
+    return {
+      ...period,
+      nodes: [node],
+      text: `${name} on ${hostName} was short of memory`,
+      details: { isHostShort: full.length > 0 && !full.some(isGroupFull) },
+      remark: remarks(use, neighbourOf(node, period, 'memory')),
+      evidence: [inChart(period, nodeSeries([node], 'eventLoopLagMs'), `${name} stalled while ${use}.`)],
+    };
+  });
+}

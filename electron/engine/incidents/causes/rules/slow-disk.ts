@@ -1,0 +1,150 @@
+/** Log syncs were slow. The device's own counters show whether the device was the reason. */
+
+import { isCoarse } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import {
+  DISK_HANGS_AFTER_MS,
+  LONG_SYNC_MS,
+  PAUSES_PER_SYNC,
+  SLOW_SYNC_MS,
+  STALLED_SYNC_MS,
+} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
+import { neighbourOf, remarks } from '../culprits.ts';
+import {
+  atWorst,
+  hangOf,
+  hearsay,
+  type IndexedFacts,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  standsOut,
+} from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { signAbove } from '../signs.ts';
+import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
+/** Syncs that are shorter than `STALLED_SYNC_MS` must stay slow for this long. */
+const LASTING_MS = 1500;
+/** One sync takes a few requests to the device. */
+const REQUESTS_PER_SYNC = 4;
+const SATURATED_RATIO = 0.9;
+/** If one sync takes this share of an episode, the disk hung. */
+const STALLED_RATIO = 0.6;
+
+const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
+/** If the process was frozen during a sync, the measured time includes that pause. */
+const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
+
+const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} per sync`);
+
+export const slowDisk: Cause = {
+  find: (facts) => {
+    const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
+    return facts.nodes.flatMap((node) => [
+      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+      ...unrecorded(node),
+    ]);
+  },
+  sign: (facts) =>
+    signAbove(facts, ({ longestSyncMs }) => longestSyncMs, {
+      limit: LONG_SYNC_MS,
+      say: (ms) => `waited ${duration(ms)} for a sync`,
+    }) ??
+    signAbove(facts, (sample) => (isCoarse(sample) ? sample.longestSyncMs : typicalMs(sample)), {
+      limit: SLOW_SYNC_MS,
+      say: (ms) => `needed ${duration(ms)} per sync`,
+    }),
+  against: (facts) =>
+    atWorst(
+      facts,
+      typicalMs,
+      (ms) =>
+        `The median sync in any sample took at most ${duration(ms)}. The longest sync took ${duration(highest(facts.samples, ({ longestSyncMs }) => longestSyncMs))}.`,
+    ),
+};
+
+function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
+  // A sync that was interrupted by a pause may end in the next sample.
+  const isStalled = (sample: Sample) =>
+    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALLED_SYNC_MS;
+  const slow = node.samples.filter(
+    (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
+  );
+  return episodesOf(slow).filter(({ parts }) => total(parts, lengthOf) >= LASTING_MS || parts.some(isStalled));
+}
+
+function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
+  const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
+  const medianMs = median(episode.parts, typicalMs) ?? 0;
+  // The median knows only the syncs that ended.
+  const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
+  const did = isSteady ? `took ${duration(medianMs)} per sync` : atLongest(longestMs);
+  const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
+  const usually = duration(usual(node.samples, typicalMs));
+  return {
+    ...periodOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} ${did}`,
+    strength:
+      isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
+    details: currentHang(node),
+    remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries(facts.nodes, 'fsyncP99Ms'),
+        `Syncs on ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
+      ),
+      inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
+    ],
+    symptomOf: [
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC
+        ? []
+        : (['memoryPressure', 'cpuStarved'] as const)),
+      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
+    ],
+  };
+}
+
+function currentHang(node: NodeFacts): Found['details'] {
+  return hangOf(node) ? { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' } : {};
+}
+
+function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
+  const busy = median(samples, ({ deviceBusyRatio }) => deviceBusyRatio);
+  if (busy === null) return { proof: 'It is unknown whether the device was slow: the kernel has no counters for it.' };
+  const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
+  const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
+  return {
+    remark: isDevice ? 'the device was slow' : 'only the sync was slow, not the device',
+    proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
+  };
+}
+
+/** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
+function unrecorded(node: NodeFacts): Found[] {
+  const hang = hangOf(node);
+  const pending =
+    hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALLED_SYNC_MS)
+      ? [{ ...hang, syncMs: lengthOf(hang) }]
+      : [];
+  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALLED_SYNC_MS && !isDiskFull);
+  return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
+    ...periodOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
+    strength: { stalledMs: lengthOf(episode) },
+    details: currentHang(node),
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries([node], 'fsyncP99Ms'),
+        `${node.name} reported this at the time. Its flight record for that time is missing.`,
+      ),
+    ],
+  }));
+}

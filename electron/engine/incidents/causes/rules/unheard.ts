@@ -1,0 +1,62 @@
+/** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
+import type { Period } from '../../../../contract/period.ts';
+import { advice } from '../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
+import { isMajorityRead } from '../effect.ts';
+import { showLog } from '../endings.ts';
+import { hearsay, type IndexedFacts, type NodeFacts } from '../facts.ts';
+import { contains, episodesOf, periodOf } from '../periods.ts';
+
+export const unheard: Cause = {
+  explainsNothing: true,
+  find: (facts) =>
+    facts.nodes
+      .filter(({ problem, samples }) => problem !== null || samples.length === 0)
+      .flatMap((node) =>
+        episodesOf(
+          hearsay(node).filter(
+            ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > facts.electionTimeoutMs,
+          ),
+        )
+          .filter((episode) => !node.reports.some((report) => report.heartbeats && contains(episode, report)))
+          .map((episode) => ({
+            ...periodOf(episode),
+            nodes: [node],
+            text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
+            ...asLostHost(facts, node, episode),
+            advice:
+              node.problem === null || node.isHostReachable
+                ? advice(
+                    `${node.hostName} responds. Read the log of ${node.name}, and check its data disk.`,
+                    showLog(node),
+                  )
+                : advice(
+                    `Check that ${node.hostName} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${node.name}.`,
+                    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+                  ),
+            symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
+            evidence: [
+              inChart(
+                episode,
+                nodeSeries(facts.nodes, 'decidedUpTo'),
+                `No heartbeat came from ${node.name}, and it provided no flight record for that time.`,
+              ),
+            ],
+          })),
+      ),
+  against: () => 'Every node was in contact with a peer or provided its own flight record.',
+};
+
+/**
+ * A node that the majority cannot hear commits no writes. If the console cannot reach its host either, the host is the
+ * cause. A host that was lost before the period must not hide a new problem.
+ */
+function asLostHost(facts: IndexedFacts, node: NodeFacts, silence: Period): Pick<Found, 'harm' | 'briefs' | 'remark'> {
+  const isCurrent = silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
+  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !isMajorityRead(facts)) return {};
+  return {
+    harm: { text: `Writes through ${node.name} stopped`, weight: weights.oneClient },
+    briefs: [`${node.hostName} is down or unreachable`],
+    remark: `the console cannot reach ${node.hostName} either`,
+  };
+}

@@ -1,0 +1,87 @@
+/** The recorded signals that an explanation compares with their baseline. */
+import { handshakesIn, type nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import type { Change } from '../../../contract/causes.ts';
+import { failedCalls } from './experience.ts';
+import type { Sample } from './facts.ts';
+import { type Figure, highest } from './statistics.ts';
+
+export interface Signal extends Pick<Change, 'label' | 'unit'> {
+  readonly name: string;
+  readonly read: Figure<Sample>;
+  /** A difference of this size is ordinary. It is added to both sides of a comparison, so that a rise from zero is finite. */
+  readonly noise: number;
+  /** A `source` points at a cause, and a `symptom` follows from many. A `workload` also rises and falls on a good day. */
+  readonly role: 'source' | 'symptom' | 'workload';
+  /** The causes that are inferred from this signal, instead of from a hard fact such as an exit code. */
+  readonly causes: readonly CauseName[];
+}
+
+const ofPeers = (name: 'silentMs' | 'roundTripMs') => (sample: Sample) => highest(sample.peers, (peer) => peer[name]);
+const derived = {
+  peerSilenceMs: ofPeers('silentMs'),
+  peerRoundTripMs: ofPeers('roundTripMs'),
+  cpuWaitRatio: ({ cpuWaitMs, spanMs }) => cpuWaitMs && cpuWaitMs / spanMs,
+  refusedHandshakes: (sample) => (sample.okCalls === null ? null : totalOf(handshakesIn(sample) ?? {})),
+  failedCalls,
+} satisfies Record<string, Figure<Sample>>;
+
+type Name = keyof typeof nodeFigures | keyof typeof derived;
+type Row = readonly [name: Name, label: string, unit: Change['unit'], noise: number, ...causes: CauseName[]];
+const isDerived = (name: Name): name is keyof typeof derived => name in derived;
+
+const withRole = (role: Signal['role'], rows: readonly Row[]) =>
+  rows.map(([name, label, unit, noise, ...causes]): Signal => {
+    const figure: Figure<Sample> = isDerived(name) ? derived[name] : (sample) => sample[name];
+    const isSum = unit === 'perSecond' || unit === 'bytesPerSecond' || unit === 'waiting';
+    const read = (sample: Sample) => {
+      const value = figure(sample);
+      return value && isSum ? (value * 1000) / sample.spanMs : value;
+    };
+    return { name, label, unit, noise, causes, role, read };
+  });
+
+export const signals = [
+  ...withRole('source', [
+    ['fsyncP50Ms', 'Disk sync latency', 'ms', 15, 'slowDisk'],
+    ['longestSyncMs', 'Longest disk sync', 'ms', 150, 'slowDisk'],
+    ['cpuWaitRatio', 'Time waiting for a CPU', 'ratio', 0.15, 'cpuStarved'],
+    ['stolenRatio', 'CPU steal time', 'ratio', 0.1, 'cpuStarved'],
+    ['longestPauseMs', 'Longest process pause', 'ms', 100, 'paused', 'cpuStarved', 'clientsLoad'],
+    ['memoryUsedRatio', 'Host memory used', 'ratio', 0.1],
+    ['diskUsedRatio', 'Disk space used', 'ratio', 0.1],
+    ['tcpRetransmits', 'TCP retransmissions', 'perSecond', 0.5, 'linkLossy', 'clientNetwork'],
+    ['peerRoundTripMs', 'Round trip to peers', 'ms', 20, 'linkSlow'],
+    ['brokenConnections', 'Broken client connections', 'perSecond', 0.2, 'clientNetwork'],
+    ['refusedHandshakes', 'Refused connections', 'perSecond', 0.3],
+    ['rejectedCalls', 'Rejected requests', 'perSecond', 0.2],
+    ['limitedCalls', 'Requests refused by a limit', 'perSecond', 0.2],
+    ['delayedCalls', 'Requests delayed by a limit', 'perSecond', 0.2],
+    ['oversizedTransactions', 'Transactions with too many operations', 'perSecond', 0.1],
+    ['failedComparisons', 'Failed comparisons', 'perSecond', 0.5],
+    ['emptyReads', 'Reads that found no key', 'perSecond', 0.5],
+    ['lockWaitSeconds', 'Requests waiting for a lock', 'waiting', 0.2],
+    ['busyLocks', 'Attempts at a held lock', 'perSecond', 0.5],
+    ['watchLagSeconds', 'Watch streams that are behind', 'waiting', 0.2],
+    ['expiredLeases', 'Expired leases', 'perSecond', 0.2],
+  ]),
+  ...withRole('symptom', [
+    ['failedCalls', 'Failed requests', 'perSecond', 0.5],
+    ['abandonedCalls', 'Abandoned requests', 'perSecond', 0.3],
+    ['commitP99Ms', 'Commit latency, p99', 'ms', 25],
+    ['callP50Ms', 'Request latency, median', 'ms', 25],
+    ['peerSilenceMs', 'Longest silence of a peer', 'ms', 300, 'linkLossy'],
+  ]),
+  ...withRole('workload', [
+    ['okCalls', 'Successful requests', 'perSecond', 2, 'clientsLoad'],
+    ['receivedBytes', 'Data from clients', 'bytesPerSecond', 1e5, 'clientsLoad'],
+    ['sentBytes', 'Data to clients', 'bytesPerSecond', 1e5, 'clientsLoad'],
+    ['openedConnections', 'New client connections', 'perSecond', 1],
+    ['connections', 'Client connections', 'count', 10],
+    ['watchers', 'Watches', 'count', 20],
+    ['leases', 'Leases', 'count', 20],
+    ['keys', 'Keys', 'count', 100],
+    ['storeBytes', 'Database size', 'bytes', 2e7],
+  ]),
+];

@@ -1,0 +1,44 @@
+/** Signs that keep a cause from being ruled out. Their limits are those of the status and of the nodes' logs. */
+import type { nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { HostFinding } from '../../../../cluster-node/shared/contract/host/host-report.ts';
+import type { IndexedFacts, Sample } from './facts.ts';
+import { during } from './periods.ts';
+import { type Figure, highest, total } from './statistics.ts';
+import { times } from './words.ts';
+
+/** Names the node with the highest value in the period, if that reaches the limit. `say` follows the name. */
+export function signAbove(
+  facts: IndexedFacts,
+  figure: Figure<Sample>,
+  { limit, say }: { readonly limit: number; readonly say: (value: number) => string },
+): string | null {
+  const [worst] = facts.nodes
+    .map(({ name, samples }) => ({ name, value: highest(during(samples, facts), figure) ?? 0 }))
+    .sort((a, b) => b.value - a.value);
+  return worst && worst.value >= limit ? `${worst.name} ${say(worst.value)}` : null;
+}
+
+/** `what` names what the figures count. */
+export function signInCounts(
+  facts: IndexedFacts,
+  figures: readonly (keyof typeof nodeFigures)[],
+  what: string,
+): string | null {
+  const count = total(facts.samples, (sample) => total(figures, (name) => sample[name]));
+  return count > 0 ? `the nodes refused ${what} ${times(count)}` : null;
+}
+
+/** A problem that a node had found in these parts of its host. */
+export function signOnHost(facts: IndexedFacts, parts: readonly HostFinding['part'][]): string | null {
+  for (const { events, hostName } of facts.nodes) {
+    const standing = new Set<string>();
+    for (const { kind, finding, atUnixMs } of events) {
+      if (finding === undefined || !parts.includes(finding.part) || atUnixMs > facts.toUnixMs) continue;
+      if (kind === 'hostMended' && atUnixMs < facts.fromUnixMs) standing.delete(finding.subject);
+      else standing.add(finding.subject);
+    }
+    if (standing.size > 0) return `${hostName} reported a problem with ${listed([...standing])}`;
+  }
+  return null;
+}

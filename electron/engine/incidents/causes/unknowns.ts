@@ -1,0 +1,70 @@
+/** What the records do not cover. */
+import type { Period } from '../../../contract/period.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { gapsIn, lengthOf, periodOf, sharedMs } from './periods.ts';
+
+/** A record lags by a second or two, and its first sample takes as long. */
+const LAG_MS = 3000;
+/** A node whose record begins this soon after the creation of its cluster has lost none of it. */
+const SETUP_MS = 10 * 60_000;
+
+/** The whole answer for a period that can hold nothing. null: it is a real one. */
+export function whyEmpty(facts: IndexedFacts): string | null {
+  const { fromUnixMs, toUnixMs, nowUnixMs, createdAtUnixMs = 0 } = facts;
+  if (fromUnixMs > nowUnixMs) return `The period ${facts.between(facts)} has not started yet.`;
+  if (fromUnixMs === toUnixMs) return `The period is empty: it starts and ends ${facts.at(fromUnixMs)}.`;
+  return toUnixMs < createdAtUnixMs ? `The period ${facts.between(facts)} ended before the cluster was created.` : null;
+}
+
+/** One sentence for each record that is missing, wholly or in part. */
+export function missingRecords(facts: IndexedFacts): string[] {
+  const ofMembers = facts.nodes.flatMap((node) => {
+    if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
+    const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => lengthOf(b) - lengthOf(a));
+    const more = shorter.length > 0 ? `, and ${shorter.length} shorter ${shorter.length === 1 ? 'gap' : 'gaps'}` : '';
+    return longest ? `${node.name} has no flight record ${facts.between(longest)}${more}.` : [];
+  });
+  return [
+    ...ofMembers,
+    ...departed(facts).map((slot) => `Member ${slot} has since been removed, along with its flight record.`),
+  ];
+}
+
+/** Whether a node's record of this time is missing, so that nothing can be ruled out for it. */
+export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean {
+  const isMissed = (gap: Period) => sharedMs(gap, period) >= Math.min(LAG_MS, lengthOf(period));
+  return (
+    facts.samples.length === 0 ||
+    departed(facts).length > 0 ||
+    facts.nodes.some((node) => node.problem !== null || gapsOf(facts, node).some(isMissed))
+  );
+}
+
+export function stillToCome(facts: IndexedFacts): string[] {
+  if (facts.toUnixMs <= facts.nowUnixMs + LAG_MS) return [];
+  return [`The period ends in the future. The records were read ${facts.at(facts.nowUnixMs)}.`];
+}
+
+/** The records of the others still name a member that was removed since. */
+function departed({ nodes, samples }: IndexedFacts): number[] {
+  const named = new Set(samples.flatMap(({ peers }) => peers.map(({ memberSlot }) => memberSlot)));
+  for (const { memberSlot } of nodes) named.delete(memberSlot);
+  return [...named];
+}
+
+function gapsOf({ fromUnixMs, toUnixMs, createdAtUnixMs = 0 }: IndexedFacts, node: NodeFacts): Period[] {
+  const birth = node.events.find(
+    ({ kind, lastRun, atUnixMs }) => kind === 'runBegan' && !lastRun && atUnixMs < createdAtUnixMs + SETUP_MS,
+  );
+  const past = {
+    fromUnixMs: Math.max(fromUnixMs, birth?.atUnixMs ?? createdAtUnixMs),
+    toUnixMs: Math.min(toUnixMs, node.readAtUnixMs),
+  };
+  // Up to one sample is missing where the ten-second samples end and the one-second samples begin.
+  const covered = node.samples.map((sample) => ({
+    ...periodOf(sample),
+    toUnixMs: sample.toUnixMs + Math.min(sample.spanMs, 10_000),
+  }));
+  const idle = [...node.absences, ...(node.standstill ? [node.standstill] : [])];
+  return gapsIn(past, [...covered, ...idle]).filter((gap) => lengthOf(gap) > LAG_MS);
+}

@@ -1,0 +1,90 @@
+/** Formats numbers and times for sentences. */
+
+import { formatDuration, formatPercent, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { Explanation } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import { lengthOf } from './periods.ts';
+
+const HALF_DAY_MS = 12 * 3_600_000;
+/** A sample of one second is a few milliseconds longer or shorter. */
+const TENTHS_MS = 950;
+/** From this length on, tenths of a second claim more than samples know. */
+const WHOLE_SECONDS_MS = 9500;
+/** A sample ends this long before or after the edge of what was read. */
+const EDGE_MS = 1100;
+
+export const duration = (ms: number | null) => (ms === null ? 'an unknown time' : formatDuration(ms));
+
+export const percent = (ratio: number | null) => (ratio === null ? 'an unknown share' : formatPercent(ratio));
+
+export const namesOf = (nodes: readonly { readonly name: string }[]) =>
+  listed([...new Set(nodes.map(({ name }) => name))].sort());
+
+export const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
+
+export function lasted(period: Period): string {
+  const ms = lengthOf(period);
+  const stepMs = ms < TENTHS_MS ? 1 : ms < WHOLE_SECONDS_MS ? 100 : 1000;
+  return formatDuration(Math.round(ms / stepMs) * stepMs);
+}
+
+export interface Times {
+  /** "at 14:02:11". */
+  readonly at: (unixMs: number) => string;
+  /** "for 29 s from 14:02:11", with "until now" if it goes on. */
+  readonly when: (period: Period) => string;
+  /** "from 14:02:11 to 14:02:40". */
+  readonly between: (period: Period) => string;
+  readonly goesOn: (period: Period) => boolean;
+  /** It reaches an end of what was read, so it may be longer. */
+  readonly isCut: (period: Period) => boolean;
+}
+
+interface Horizon {
+  /** The period that is explained. */
+  readonly whole: Period;
+  /** What was read of the records. */
+  readonly read: Period;
+  /** What lasts until this moment still goes on. */
+  readonly latestUnixMs: number;
+}
+
+/** In place of a time zone: sentences get placeholders, which `withLocalTimes` fills in for each reader. */
+export const ANY_TIME_ZONE = 'placeholders';
+
+function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boolean) => string {
+  if (timeZone === ANY_TIME_ZONE)
+    return (unixMs, withDate) => `{{${withDate ? 'date' : 'time'}:${Math.floor(unixMs / 1000)}}}`;
+  const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', timeZone });
+  const dated = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium', timeZone });
+  return (unixMs, withDate) => (withDate ? dated : time).format(unixMs);
+}
+
+export function withLocalTimes(explanation: Explanation, timeZone: string | undefined): Explanation {
+  const clock = clockIn(timeZone);
+  const fill = (_: string, form: string, seconds: string) => clock(Number(seconds) * 1000, form === 'date');
+  return JSON.parse(JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill)) as Explanation;
+}
+
+/** Gives dates where a time of day would be ambiguous. */
+export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: string | undefined): Times {
+  const format = clockIn(timeZone);
+  const clock = (unixMs: number) => format(unixMs, Math.max(lengthOf(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS);
+  const at = (unixMs: number) => `at ${clock(unixMs)}`;
+  const goesOn = ({ toUnixMs }: Period) => toUnixMs >= latestUnixMs;
+  const isCut = ({ fromUnixMs, toUnixMs }: Period) =>
+    Math.min(Math.abs(fromUnixMs - read.fromUnixMs), Math.abs(toUnixMs - read.toUnixMs)) < EDGE_MS;
+  return {
+    at,
+    goesOn,
+    isCut,
+    when: (period) => {
+      const { fromUnixMs } = period;
+      if (lengthOf(period) <= 0) return at(fromUnixMs);
+      const end = goesOn(period) ? ' until now' : '';
+      return `for ${isCut(period) ? 'at least ' : ''}${lasted(period)} from ${clock(fromUnixMs)}${end}`;
+    },
+    between: ({ fromUnixMs, toUnixMs }) =>
+      clock(fromUnixMs) === clock(toUnixMs) ? at(fromUnixMs) : `from ${clock(fromUnixMs)} to ${clock(toUnixMs)}`,
+  };
+}
