@@ -4,31 +4,35 @@ import type { Action } from '../../electron/contract/actions.ts';
 import { useCluster } from '../live/fleet.ts';
 import { useOperation } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
-import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { buttonOf } from './action-button.ts';
 import { ChangeDialog } from './change-dialog.tsx';
 import { ClientLimitDialog } from './client-limit-dialog.tsx';
 import { ConsequenceView } from './consequence-view.tsx';
 import { OperationProgress } from './operation-progress.tsx';
-import { openedOperation, requestedAction } from './requests.ts';
+import { RecoveryDialog } from './recovery/recovery-dialog.tsx';
+import { useDialog } from './requests.ts';
 import { rememberLeader } from './undo.ts';
 
-export function ActionDialog() {
-  const requested = useStore(requestedAction);
-  if (requested?.action.kind === 'clientLimit')
-    return <ClientLimitDialog key={requested.opening} action={requested.action} />;
-  return requested && <ActionDialogOf key={requested.opening} action={requested.action} />;
+export function GlobalDialogs() {
+  const [request, onClose] = useDialog();
+  if (request?.kind === 'operation') return <OperationDialog operationId={request.operationId} onClose={onClose} />;
+  // The outage band goes away while the recovery runs.
+  if (request?.kind === 'recover') return <RecoveryDialog clusterId={request.clusterId} onClose={onClose} />;
+  if (request?.kind !== 'action') return null;
+  const { action, opening } = request;
+  if (action.kind === 'clientLimit') return <ClientLimitDialog key={opening} action={action} onClose={onClose} />;
+  return <ActionDialog key={opening} action={action} onClose={onClose} />;
 }
 
-function ActionDialogOf({ action }: { action: Action }) {
+function ActionDialog({ action, onClose }: { action: Action; onClose: () => void }) {
   const cluster = useCluster(action.clusterId);
   // The name from when the dialog was opened, because a destroyed cluster is no longer in the fleet.
   const [name] = useState(() => cluster?.name ?? 'cluster');
   const destroys = action.kind === 'clusterDestroy';
   return (
     <ChangeDialog
-      onClose={() => requestedAction.set(null)}
+      onClose={onClose}
       cluster={{ clusterId: action.clusterId, clusterName: name }}
       title="Preview of the action"
       verb="Run"
@@ -46,8 +50,7 @@ function ActionDialogOf({ action }: { action: Action }) {
         render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {
           const { run: verb, look } = buttonOf(consequence, action.kind);
-          const { title, targetId } = consequence.words;
-          return { title, verb, look, description: `${name} · ${targetId}` };
+          return { title: consequence.words.title, verb, look, description: `Cluster ${name}` };
         },
       }}
       run={async (order, { shown, why }) => {
@@ -60,17 +63,10 @@ function ActionDialogOf({ action }: { action: Action }) {
 }
 
 /** Shows an operation that was opened from the tray. */
-export function OperationDialog() {
-  const operationId = useStore(openedOperation);
+function OperationDialog({ operationId, onClose }: { operationId: string; onClose: () => void }) {
   const operation = useOperation(operationId);
   return (
-    <Dialog
-      open={operation !== null}
-      onClose={() => openedOperation.set(null)}
-      size="lg"
-      title={operation?.title ?? ''}
-      description={<span className="font-mono text-xs">{operationId}</span>}
-    >
+    <Dialog open={operation !== null} onClose={onClose} size="lg" title={operation?.title ?? ''}>
       {operation !== null && <OperationProgress operation={operation} />}
     </Dialog>
   );

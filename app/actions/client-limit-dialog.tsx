@@ -15,10 +15,15 @@ import { TextField, useField } from '../ui/field.tsx';
 import { hintsFor } from '../ui/hints.tsx';
 import { Sentences } from '../ui/sentences.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
-import { requestedAction } from './requests.ts';
 
 /** `action` has the values that the form starts with. */
-export function ClientLimitDialog({ action }: { action: Extract<Action, { kind: 'clientLimit' }> }) {
+export function ClientLimitDialog({
+  action,
+  onClose,
+}: {
+  onClose: () => void;
+  action: Extract<Action, { kind: 'clientLimit' }>;
+}) {
   const { clusterId } = action;
   const clusterName = useCluster(clusterId)?.name ?? 'cluster';
   const clientField = useField(action.client);
@@ -30,7 +35,7 @@ export function ClientLimitDialog({ action }: { action: Extract<Action, { kind: 
   const isValid = client !== undefined && rate !== undefined && typeof durationMs === 'number';
   return (
     <ChangeDialog
-      onClose={() => requestedAction.set(null)}
+      onClose={onClose}
       cluster={{ clusterId, clusterName }}
       title="Limit a client"
       verb="Limit the client"

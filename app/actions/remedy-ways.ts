@@ -4,11 +4,9 @@ import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { settingTexts } from '../../electron/contract/settings.ts';
 import { linkToRevokeBy } from '../route/data-places.ts';
-import { type ClusterTab, parseRoute } from '../route/route.ts';
+import { destinationOf, opensDialog } from '../route/destinations.ts';
 import { goTo } from '../route/router.ts';
-import type { MembersKind } from './members/members-form.tsx';
-import { askRecovery } from './recovery/recovery-dialog.tsx';
-import { ask, askLimit, type ClusterDialog, openClusterDialog, requestedMembers } from './requests.ts';
+import { visit, ask, askLimit } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface Way {
@@ -35,30 +33,21 @@ function wayOf(
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
     return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
-  const tab = (label: string, to: ClusterTab): Way => ({
-    label,
-    run: () => goTo({ screen: 'cluster', clusterId, tab: to }),
-  });
-  /** Dialogs belong to the cluster's screen. */
-  const over = (label: string, open: () => void): Way => ({
-    label,
-    run: () => {
-      if (parseRoute(location.hash).screen !== 'cluster') goTo({ screen: 'cluster', clusterId, tab: 'overview' });
-      open();
-    },
-  });
-  const dialog = (label: string, which: ClusterDialog) => over(label, () => openClusterDialog(which, clusterId));
-  const editSettings = () => {
-    goTo({ screen: 'cluster', clusterId, tab: 'settings' });
-    openClusterDialog('settings', clusterId);
+  const toJob = (job: Remedy['kind'], label?: string, nodeId?: string): Way | undefined => {
+    const destination = destinationOf(job);
+    if (destination === undefined) return undefined;
+    return {
+      label: `${label ?? destination.label}${opensDialog(destination) ? '…' : ''}`,
+      run: () => visit(destination, clusterId, nodeId),
+    };
   };
   const toContinue = {
-    restore: dialog('Continue the restore…', 'restoreInPlace'),
-    undoRestore: tab('Continue under “Data set aside”', 'backups'),
-    recover: { label: 'Continue the recovery…', run: () => askRecovery(clusterId) },
+    restore: toJob('restoreInPlace', 'Continue the restore'),
+    undoRestore: toJob('undoRestore', 'Continue under “Data set aside”'),
+    recover: toJob('recoverCluster', 'Continue the recovery'),
   };
   const interrupted = actionSchema.safeParse(action).data;
-  const ofCluster: Partial<Record<Remedy['kind'], Way>> = {
+  const ofCluster: Partial<Record<Remedy['kind'], Way | undefined>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
     ...(interrupted && { continueChange: { label: 'Continue…', run: () => ask(interrupted) } }),
     ...(client && {
@@ -75,7 +64,6 @@ function wayOf(
         run: () => location.assign(linkToRevokeBy(clusterId, client)),
       },
     }),
-    showSetAside: tab('Data set aside', 'backups'),
     healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },
     abandonChange: { label: 'Abandon the change…', run: () => ask({ kind: 'abandon', clusterId }) },
@@ -83,41 +71,25 @@ function wayOf(
       label: 'Destroy the cluster…',
       run: () => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
     },
-    addNode: over('Add a node…', () => requestedMembers.set({ clusterId, kind: 'add', nodeId: '' })),
-    recoverCluster: { label: 'Recover…', run: () => askRecovery(clusterId) },
-    raiseQuota: { label: 'Raise the quota…', run: editSettings },
-    ...(setting && { raiseSetting: { label: `Raise “${settingTexts[setting].label}”…`, run: editSettings } }),
-    rotateCertificates: dialog('Replace the certificates…', 'rotate'),
-    replaceAuthority: dialog('Replace the certificates…', 'rotate'),
-    replaceLostAuthority: dialog('Replace the certificates…', 'rotate'),
-    useCa: dialog('Replace the certificates…', 'rotate'),
-    continueAuthority: dialog('Continue the CA replacement…', 'rotate'),
-    finishAuthority: dialog('Finish the CA replacement…', 'rotate'),
-    restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
-    restartCluster: dialog('Continue the restart…', 'restart'),
-    adoptCluster: tab('Adopt the cluster again', 'settings'),
-    showStatus: tab('Cluster status', 'overview'),
-    showClients: tab('Show the clients', 'clients'),
-    showAccess: tab('Client access', 'access'),
-    showPlan: dialog('Review the plan…', 'apply'),
-    applyPlan: dialog('Review the plan…', 'apply'),
-    testAlerts: tab('Show the alert receivers', 'alerts'),
-    unwatchPorts: tab('Show the client ports', 'nodes'),
-    checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },
+    ...(setting && { raiseSetting: toJob(kind, `Raise “${settingTexts[setting].label}”`) }),
+    restartCluster: toJob(kind, 'Continue the restart'),
+    adoptCluster: {
+      label: 'Adopt the cluster again',
+      run: () => goTo({ screen: 'cluster', clusterId, tab: 'settings' }),
+    },
   };
   const node = [...nodes, ...leaving].find((one) => one.name === name);
-  if (node === undefined) return ofCluster[kind];
-  const { nodeId, hostId } = node;
-  const members = (label: string, change: MembersKind) =>
-    over(label, () => requestedMembers.set({ clusterId, kind: change, nodeId }));
+  const { nodeId = '', hostId = '' } = node ?? {};
   const ofNode: typeof ofCluster = {
     startNode: { label: `Start ${name}…`, run: () => ask({ kind: 'nodeStart', clusterId, nodeId }) },
     restartNode: { label: `Restart ${name}…`, run: () => ask({ kind: 'nodeRestart', clusterId, nodeId }) },
-    moveNode: members(`Move ${name}…`, 'move'),
-    replaceNode: members(`Replace ${name}…`, 'replace'),
-    removeNode: members(`Remove ${name}…`, 'remove'),
+    moveNode: toJob(kind, `Move ${name}`, nodeId),
+    replaceNode: toJob(kind, `Replace ${name}`, nodeId),
+    replaceWithOtherPorts: toJob(kind, `Replace ${name}`, nodeId),
+    removeNode: toJob(kind, `Remove ${name}`, nodeId),
     showLog: { label: `Logs of ${name}`, run: () => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId }) },
     showHost: { label: `Go to ${host ?? 'its host'}`, run: () => goTo({ screen: 'host', hostId, tab: 'overview' }) },
   };
-  return ofNode[kind] ?? ofCluster[kind];
+  // A post-mortem may name a node that has left since.
+  return kind in ofNode ? node && ofNode[kind] : (ofCluster[kind] ?? toJob(kind));
 }

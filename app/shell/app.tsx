@@ -1,7 +1,7 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
 import { lazy, memo, type ReactNode, Suspense, useEffect } from 'react';
-import { ActionDialog, OperationDialog } from '../actions/action-dialog.tsx';
-import { RecoveryDialog } from '../actions/recovery/recovery-dialog.tsx';
+import { GlobalDialogs } from '../actions/action-dialog.tsx';
+import { closeIfLeft } from '../actions/requests.ts';
 import { fleet } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';
 import { moveTo, useRoute } from '../route/router.ts';
@@ -42,6 +42,7 @@ export function App() {
   // Times are shown everywhere, so a change of the time zone renders everything again.
   useStore(timeZone.store);
   useEffect(listenToKeys, []);
+  useEffect(closeIfLeft, [route]);
   usePageTitle(route);
   useIdInAddress(route);
   return (
@@ -73,9 +74,7 @@ export function App() {
         </div>
         <OperationTray />
       </div>
-      <ActionDialog />
-      <RecoveryDialog />
-      <OperationDialog />
+      <GlobalDialogs />
       <KeyHelp />
       <OpenedRunbook />
       <OpenPalette />

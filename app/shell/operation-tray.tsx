@@ -5,7 +5,7 @@ import { formatDuration } from '../../cluster-node/shared/contract/common/wordin
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import { dismissLateFailure, type LateFailure, lateFailures } from '../actions/late-failures.ts';
 import { ProgressBar, StepMark, watchedOperations } from '../actions/operation-progress.tsx';
-import { ask, openedOperation } from '../actions/requests.ts';
+import { openDialog, ask } from '../actions/requests.ts';
 import { undoOf } from '../actions/undo.ts';
 import { fleet } from '../live/fleet.ts';
 import { isRunning, useOperations } from '../live/operations.ts';
@@ -106,7 +106,12 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; isNe
           {undo.label}…
         </Button>
       )}
-      <Button look="ghost" size="sm" onClick={() => openedOperation.set(operationId)} aria-label={`Steps of ${title}`}>
+      <Button
+        look="ghost"
+        size="sm"
+        onClick={() => openDialog({ kind: 'operation', operationId })}
+        aria-label={`Steps of ${title}`}
+      >
         Steps
       </Button>
     </article>

@@ -1,35 +1,29 @@
 /** Recovers a cluster from a lost majority: the account of the loss, the confirmation, then the progress. */
 import { useState } from 'react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { LossAccount, RecoveredNode } from '../../../electron/contract/recovery.ts';
 import { recoveredColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
-import { createStore, useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
 import { Objections } from '../../ui/objections.tsx';
 import { Table } from '../../ui/table.tsx';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { InOrder } from '../in-order.tsx';
+import { type ClusterDialogProps } from '../requests.ts';
 
-/** The cluster's id. The dialog belongs to no screen, because the outage band goes away while the recovery runs. */
-const requested = createStore<string | null>(null);
-
-export const askRecovery = (clusterId: string): void => requested.set(clusterId);
-
-export function RecoveryDialog() {
-  const cluster = useCluster(useStore(requested) ?? '');
-  return cluster && <RecoveryOf key={cluster.clusterId} cluster={cluster} />;
+export function RecoveryDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
+  const cluster = useCluster(clusterId);
+  return cluster && <RecoveryOf key={cluster.clusterId} cluster={cluster} onClose={onClose} />;
 }
 
-function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: ClusterView }) {
+function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: ClusterDialogProps) {
   const unfinished = remedies?.find(({ command }) => command)?.command;
   const [without, setWithout] = useState(unfinished?.kind === 'recover' ? unfinished.without : []);
   const [disksSuffice, setDisksSuffice] = useState(false);
   return (
     <ChangeDialog
-      onClose={() => requested.set(null)}
+      onClose={onClose}
       size="lg"
       title={`Recover ${name}`}
       description="Use recovery when a majority of the nodes is permanently lost. If you can bring the lost nodes back, do that instead."

@@ -15,8 +15,8 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
     remedies: [{ kind: 'adoptCluster' }, { kind: 'applyPlan' }],
   };
   const html = renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />);
-  expect(html).toContain('is in the menu under');
-  expect(html).not.toContain('To review and apply the planned changes');
+  expect(html).toContain('>Fleet</a>');
+  expect(html).not.toContain('review the plan');
 });
 
 it.each([[[]], [['A port is in use.']]])(
@@ -31,7 +31,7 @@ it.each([[[]], [['A port is in use.']]])(
       refusals,
       remedies: [{ kind: 'checkHosts' }],
     };
-    expect(renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />).match(/“Check hosts”/g)).toHaveLength(1);
+    expect(renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />).match(/To check hosts/g)).toHaveLength(1);
   },
 );
 

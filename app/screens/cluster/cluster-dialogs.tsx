@@ -2,8 +2,7 @@
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
 import { MembersDialog } from '../../actions/members/members-dialog.tsx';
-import { clusterDialogs, requestedMembers, useScreenDialog } from '../../actions/requests.ts';
-import { useStore } from '../../state/store.ts';
+import { useDialog } from '../../actions/requests.ts';
 import { ExportKeysDialog } from './access/export-keys-dialog.tsx';
 import { RotateDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';
@@ -34,18 +33,10 @@ const dialogs = {
 };
 
 export function ClusterDialogs({ cluster }: { cluster: ClusterView }) {
-  const [open, setOpen] = useScreenDialog(clusterDialogs, cluster.clusterId);
-  const members = useStore(requestedMembers);
-  if (members?.clusterId === cluster.clusterId)
-    return (
-      <MembersDialog
-        cluster={cluster}
-        kind={members.kind}
-        nodeId={members.nodeId}
-        onClose={() => requestedMembers.set(null)}
-      />
-    );
-  if (open === null) return null;
-  const Shown = dialogs[open];
-  return <Shown cluster={cluster} onClose={() => setOpen(null)} />;
+  const [request, onClose] = useDialog();
+  if (request === null || !('clusterId' in request) || request.clusterId !== cluster.clusterId) return null;
+  if (request.kind === 'members')
+    return <MembersDialog cluster={cluster} kind={request.change} nodeId={request.nodeId} onClose={onClose} />;
+  const Shown = request.kind !== 'recover' && dialogs[request.kind];
+  return Shown && <Shown cluster={cluster} onClose={onClose} />;
 }

@@ -54,13 +54,9 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
           Use any Linux machines that you can reach over SSH. Synod checks them, shows a plan, and changes nothing until
           you apply the plan.
         </p>
-        <ul className="grid gap-1 text-xs text-faint">
-          <li>You confirm each host's SSH key once. If it changes, Synod refuses to connect.</li>
-          <li>On your hosts, Synod listens only on the ports that you configure.</li>
-        </ul>
         <div className="mt-auto flex flex-wrap gap-2 pt-2">
           <Button needsEngine size="lg" onClick={onAddHost}>
-            Add a host…
+            Add host
           </Button>
           <Button needsEngine size="lg" onClick={onImport}>
             Import from SSH or Ansible…

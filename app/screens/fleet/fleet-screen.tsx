@@ -1,20 +1,20 @@
 /** The start screen: all clusters and hosts, or ways to get started. */
-import { EllipsisVertical, Plus } from 'lucide-react';
+import { EllipsisVertical } from 'lucide-react';
 import { useState } from 'react';
 import { AdoptDialog } from '../../actions/adopt/adopt-dialog.tsx';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
 import { OperationProgress } from '../../actions/operation-progress.tsx';
-import { useScreenDialog } from '../../actions/requests.ts';
+import { openDialog, useDialog } from '../../actions/requests.ts';
 import { fleet, useHosts } from '../../live/fleet.ts';
 import { isRunning } from '../../live/operations.ts';
+import { destinations, type FleetDialog } from '../../route/destinations.ts';
 import { calls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
-import { plural } from '../../words/format.ts';
 import { AddHostDialog } from './add-host-dialog.tsx';
 import { CasDialog } from './cas-dialog.tsx';
 import { CheckHostsDialog } from './check-hosts-dialog.tsx';
@@ -26,68 +26,43 @@ import { HostChoice } from './host-choice.tsx';
 import { HostTable } from './hosts/host-table.tsx';
 import { ImportKeysDialog } from './import-keys-dialog.tsx';
 import { ImportHostsDialog } from './import/import-hosts-dialog.tsx';
-import { Lately } from './lately.tsx';
 import { NoCluster } from './no-cluster.tsx';
 
-const dialogs = [
-  'addHost',
-  'importHosts',
-  'checkHosts',
-  'rebootHosts',
-  'createCluster',
-  'applyFile',
-  'restore',
-  'adopt',
-  'importKeys',
-  'cas',
-  'stopLab',
-] as const;
 const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy', 'hostReboot']);
+
+/** These have buttons, and the other jobs are in the menu. */
+const FREQUENT = new Set<FleetDialog>(['addHost', 'checkHosts', 'createCluster']);
+
+const open = (kind: FleetDialog, hostIds?: string[]) => openDialog({ kind, hostIds });
+const onCheck = (hostIds: string[]) => open('checkHosts', hostIds);
 
 export function FleetScreen() {
   const snapshot = useStore(fleet);
-  const [dialog, setDialog] = useScreenDialog(dialogs);
-  /** The hosts that one dialog hands on to the next. */
-  const [handed, setHanded] = useState<string[] | null>(null);
-  const open = (name: typeof dialog, hostIds: string[] | null = null) => {
-    setHanded(hostIds);
-    setDialog(name);
-  };
-  const onClose = () => open(null);
-  const onCheck = (hostIds: string[]) => open('checkHosts', hostIds);
+  const [request, onClose] = useDialog();
+  const dialog = request?.kind;
+  const handed = request !== null && 'hostIds' in request ? (request.hostIds ?? null) : null;
   if (snapshot === null) return null;
   const running = snapshot.operations.filter((each) => isRunning(each) && provisioning.has(each.kind));
   const empty = snapshot.hosts.length === 0 && snapshot.clusters.length === 0;
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
-      <header className="flex items-start gap-4">
-        <div className="min-w-0">
-          <h1 className="text-xl font-semibold">Fleet</h1>
-          <p className="text-dim">
-            {plural(snapshot.clusters.length, 'cluster')} on {plural(snapshot.hosts.length, 'host')}
-          </p>
-        </div>
-        <div className="ml-auto flex gap-2">
-          <Button needsEngine disabled={snapshot.hosts.length === 0} onClick={() => open('checkHosts')}>
-            Check hosts
-          </Button>
-          <Button needsEngine onClick={() => open('addHost')}>
-            <Plus aria-hidden className="size-4" /> Add host
-          </Button>
-          <Button
-            needsEngine
-            look={snapshot.clusters.length === 0 ? 'plain' : 'primary'}
-            disabled={snapshot.hosts.length === 0}
-            onClick={() => open('createCluster')}
-          >
-            Create cluster
-          </Button>
-          <FleetMenu
-            hasHosts={snapshot.hosts.length > 0}
-            hasLab={snapshot.hosts.some((host) => host.origin === 'lab')}
-            onChoose={open}
-          />
-        </div>
+      <header className="flex items-center gap-2">
+        <h1 className="mr-auto text-xl font-semibold">Fleet</h1>
+        {/* Until there is a cluster, the first steps below have these buttons. */}
+        {(snapshot.clusters.length > 0 || running.length > 0) && (
+          <>
+            <Button needsEngine onClick={() => open('checkHosts')}>
+              Check hosts
+            </Button>
+            <Button needsEngine onClick={() => open('addHost')}>
+              Add host
+            </Button>
+            <Button needsEngine look="primary" onClick={() => open('createCluster')}>
+              Create cluster
+            </Button>
+          </>
+        )}
+        <FleetMenu />
       </header>
       {running.map((operation) => (
         <Card key={operation.operationId} title={operation.title} testId="running-operation">
@@ -108,7 +83,6 @@ export function FleetScreen() {
         </section>
       )}
       {snapshot.hosts.length > 0 && <HostTable hosts={snapshot.hosts} clusters={snapshot.clusters} />}
-      {snapshot.clusters.length > 0 && <Lately clusters={snapshot.clusters} />}
       {dialog === 'addHost' && (
         <AddHostDialog onClose={onClose} onImport={() => open('importHosts')} onCheck={onCheck} />
       )}
@@ -130,24 +104,12 @@ export function FleetScreen() {
   );
 }
 
-type FleetMenuChoice =
-  | 'importHosts'
-  | 'applyFile'
-  | 'restore'
-  | 'adopt'
-  | 'importKeys'
-  | 'cas'
-  | 'rebootHosts'
-  | 'stopLab';
-
-/** Less frequent actions on the fleet. */
-function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choice: FleetMenuChoice) => void }) {
-  const item = (choice: FleetMenuChoice, disabled = false) => ({
-    needsEngine: true,
-    disabled,
-    testId: `fleet-${choice}`,
-    onClick: () => props.onChoose(choice),
-  });
+function FleetMenu() {
+  const hosts = useHosts();
+  const hasLab = hosts.some((host) => host.origin === 'lab');
+  const jobs = destinations
+    .filter((one) => one.tab === undefined)
+    .filter(({ dialog }) => !FREQUENT.has(dialog) && (hasLab || dialog !== 'stopLab'));
   return (
     <Menu
       trigger={
@@ -156,18 +118,18 @@ function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choic
         </Button>
       }
     >
-      <MenuItem {...item('importHosts')}>Import hosts from ~/.ssh/config or Ansible…</MenuItem>
-      <MenuItem {...item('applyFile')}>Open a cluster file…</MenuItem>
-      <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
-      <MenuItem {...item('adopt', !props.hasHosts)}>Adopt a cluster from its hosts…</MenuItem>
-      <MenuItem {...item('importKeys')}>Import a CA key from another console…</MenuItem>
-      <MenuItem {...item('cas')}>Company CAs…</MenuItem>
-      <MenuItem {...item('rebootHosts', !props.hasHosts)}>Reboot hosts…</MenuItem>
-      {props.hasLab && (
-        <MenuItem {...item('stopLab')} danger>
-          Remove the trial cluster…
+      {jobs.map(({ label, dialog, needsHosts = false }) => (
+        <MenuItem
+          key={dialog}
+          needsEngine
+          danger={dialog === 'stopLab'}
+          disabled={needsHosts && hosts.length === 0}
+          testId={`fleet-${dialog}`}
+          onClick={() => open(dialog)}
+        >
+          {label}…
         </MenuItem>
-      )}
+      ))}
     </Menu>
   );
 }

@@ -28,7 +28,7 @@ export function NoCluster(props: {
           text={`${free.length} of ${plural(hosts.length, 'host')} can be used for a new cluster. A cluster on three hosts survives the loss of one host.`}
         >
           <Button needsEngine look={isEnough ? 'plain' : 'primary'} onClick={() => onOpen('addHost')}>
-            Add a host…
+            Add host
           </Button>
           <Button needsEngine onClick={() => onOpen('importHosts')}>
             Import…
@@ -50,7 +50,7 @@ export function NoCluster(props: {
         </Step>
         <Step number={3} title="Create the cluster" text="You see a plan with every step before anything is changed.">
           <Button needsEngine disabled={free.length === 0} onClick={() => onOpen('createCluster')}>
-            Create cluster…
+            Create cluster
           </Button>
           {hosts.some(({ origin }) => origin === 'lab') && (
             <Button needsEngine disabled={asked} data-testid="try-it" onClick={() => tryIt(3)}>

@@ -33,11 +33,28 @@ it.each([
   ['maintenance', 'Maintenance of db-1'],
   ['replace', 'Replace a node of orders'],
   ['deleted key', 'Deleted keys of orders'],
+  ['who deleted', 'List key changes of orders'],
+  ['who deleted my key?', 'List key changes of orders'],
+  ['limit', 'Limit a client of orders'],
+  ['rate limit', 'Limit a client of orders'],
+  ['point-in-time restore', 'Restore a backup into orders'],
+  ['restore to a point in time', 'Restore a backup into orders'],
+  ['what happened last week?', 'Incidents'],
+  ['how do I connect', 'Connect a client to orders'],
+  ['retention', 'Schedule backups of orders'],
+  ['rehearse', 'Check a backup of orders'],
+  ['dark mode', 'Preferences'],
   ['license', 'About Synod'],
   ['destroy', 'Destroy orders'],
   ['delete cluster', 'Destroy orders'],
 ])('"%s" leads to "%s"', (query, title) => {
   expect(titles(query)[0]).toBe(title);
+});
+
+it('opens on pages, and offers no action on a node even if it was used last', () => {
+  const entries = entriesOf({ clusters: [cluster], hosts: [host] }, () => offers);
+  const first = search(entries, { query: '', recent: ['nodeRestart n-1'], limit: 15 });
+  expect(first.map(({ kind }) => kind)).toEqual(Array(15).fill('go'));
 });
 
 it.each(['', 'orders', 'de', 'do', 'delete', 'remove', 'restroy'])('does not offer to destroy for "%s"', (query) => {

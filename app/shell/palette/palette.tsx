@@ -7,6 +7,7 @@ import { useCallback, useEffect, useMemo, useState } from 'react';
 import type { Offer } from '../../../electron/contract/actions.ts';
 import { fleet } from '../../live/fleet.ts';
 import { engine } from '../../state/connection.ts';
+import { kept } from '../../state/preferences.ts';
 import { takeTypedAhead } from '../keys.ts';
 import { entriesOf, type OffersOf, type PaletteEntry } from './entries.ts';
 import { search } from './search.ts';
@@ -24,7 +25,7 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
   const all = useMemo(() => entriesOf(fleet.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
   // Actions that the engine lists late come last. If they moved the others while typing, Enter could select the wrong one.
   const [entries] = useState(all);
-  const [recent] = useState(recentEntries);
+  const [recent] = useState(recentEntries.get);
   const [query, setQuery] = useState('');
   // A ref callback runs before the first paint, so no typed character is lost.
   const begin = useCallback((input: HTMLInputElement | null) => {
@@ -128,20 +129,11 @@ async function offersNow(tell: (offersOf: OffersOf) => void): Promise<void> {
   tellKnown();
 }
 
-const STORED_AS = 'synod.recent';
-const KEPT = 8;
-const storedSchema = z.array(z.string()).catch([]);
+const MAX_RECENT = 8;
 
-/** The last selected entries of the command palette, kept in this browser. Ids, newest first. */
-function recentEntries(): readonly string[] {
-  try {
-    return storedSchema.parse(JSON.parse(localStorage.getItem(STORED_AS) ?? '[]'));
-  } catch {
-    return [];
-  }
-}
+/** The ids of the last selected entries, newest first. */
+const recentEntries = kept('recent', z.array(z.string()), []);
 
 function rememberEntry(id: string): void {
-  const kept = [id, ...recentEntries().filter((each) => each !== id)].slice(0, KEPT);
-  localStorage.setItem(STORED_AS, JSON.stringify(kept));
+  recentEntries.set([...new Set([id, ...recentEntries.get()])].slice(0, MAX_RECENT));
 }

@@ -11,6 +11,9 @@ export interface Findable {
   readonly onlyFor?: RegExp;
 }
 
+/** Words of a question that say nothing about the job. */
+const FILLERS: ReadonlySet<string> = new Set('a an the my this to of in from is how do i show'.split(' '));
+
 interface Query {
   readonly query: string;
   readonly recent: readonly string[];
@@ -33,7 +36,12 @@ function ranking<T extends Findable>(
   { query, recent, limit }: Query,
   scoreOfOne: (entry: Findable, term: string) => number,
 ): readonly T[] {
-  const terms = query.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = query
+    .toLowerCase()
+    .split(/[\s?]+/)
+    .filter(Boolean);
+  // The last word may be the beginning of a longer one.
+  const terms = words.filter((word, at) => at === words.length - 1 || !FILLERS.has(word));
   const ranked = entries.flatMap((entry, order) => {
     if (entry.onlyFor?.test(query) === false) return [];
     const score = terms.reduce((sum, term) => sum + scoreOfOne(entry, term), 0);
@@ -46,7 +54,7 @@ function ranking<T extends Findable>(
 
 /** −Infinity: no match. */
 function scoreOf({ title, about, alias = '' }: Findable, term: string): number {
-  const inAlias = ` ${alias}`.includes(` ${term}`) ? 7 : Number.NEGATIVE_INFINITY;
+  const inAlias = ` ${alias} ${alias.replaceAll('-', ' ')}`.includes(` ${term}`) ? 7 : Number.NEGATIVE_INFINITY;
   return Math.max(scoreIn(title.toLowerCase(), term), scoreIn(about.toLowerCase(), term) - 2, inAlias);
 }
 

@@ -1,7 +1,6 @@
 /** The tab for a cluster's backups, and for the ways back from lost data. */
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { askRecovery } from '../../../actions/recovery/recovery-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -61,7 +60,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               said="Restarts the cluster without the lost nodes. Before you confirm, Synod shows which data has survived."
               danger
               testId="members-recover"
-              onClick={() => askRecovery(cluster.clusterId)}
+              onClick={() => openClusterDialog('recover', cluster.clusterId)}
             />
           </ul>
         </Card>

@@ -4,7 +4,7 @@
  */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { MembersKind } from '../../../actions/members/members-form.tsx';
-import { requestedMembers } from '../../../actions/requests.ts';
+import { openDialog } from '../../../actions/requests.ts';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
@@ -86,7 +86,7 @@ function MembersCard({ cluster }: { cluster: ClusterView }) {
             {...words}
             danger={danger === true}
             testId={`members-${kind}`}
-            onClick={() => requestedMembers.set({ clusterId: cluster.clusterId, kind, nodeId: '' })}
+            onClick={() => openDialog({ kind: 'members', clusterId: cluster.clusterId, change: kind, nodeId: '' })}
           />
         ))}
       </ul>
