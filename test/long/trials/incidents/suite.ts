@@ -53,8 +53,8 @@ import { makeTrial, type Plan, type Trial } from './trial.ts';
 import { goObstacle } from '../../../bench/go-program.ts';
 import { buildWitness } from './witness.ts';
 
-/** The nodes of a new cluster learn what is usual, and call each other's client ports. */
-const WARM_UP_MS = 12_000;
+/** An explanation compares with the preceding 15 s, which must not include the installation. */
+const WARM_UP_MS = 16_000;
 const DRILLED_INCIDENTS = 20;
 
 const options = {
