@@ -99,6 +99,7 @@ export const nodeCauses = {
   killed: {
     title: 'Killed',
     brief: (nodes) => `${nodes} killed`,
+    exits: { signal: 'was killed' },
     advice: afterStart(({ hosts, who }) => [
       who === undefined
         ? `If the kill was not intended, find out who sent the signal on ${hosts}. Check its system journal, cron jobs and timers.`
