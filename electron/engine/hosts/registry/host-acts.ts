@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
 import { changedLabels, type LabelsChange, MOST_LABELS, showLabels } from '../../../contract/labels.ts';
-import type { HostAddress, NewHost, Operation } from '../../../contract/model.ts';
+import type { HostAddress, HostView, NewHost, Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
 import type { HostContext } from './context.ts';
@@ -19,7 +19,12 @@ type Way = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
 
 export async function addHost({ audit, hosts }: HostActsParts, host: NewHost): Promise<string> {
   const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name, address: host.address };
-  const say = () => `${host.user}@${host.address}, port ${host.port}`;
+  const login = `${host.user}@${host.address}, port ${host.port}`;
+  const say = ({ reachability: { state, failure } }: HostView) => {
+    // Confirming the key of a new host is the normal next step.
+    if (failure === null || state === 'hostKeyUnknown') return login;
+    return { ...failure, message: `${login} was saved, but Synod could not log in. ${failure.message}` };
+  };
   return (await audit.act(act, () => hosts.add(host), say)).hostId;
 }
 

@@ -215,7 +215,11 @@ export class Audit {
   }
 
   /** Makes a change that is not an operation, and records the result. `say` describes it in one sentence. */
-  async act<T>(act: Act, work: () => T | Promise<T>, say: (result: T) => string | null = () => null): Promise<T> {
+  async act<T>(
+    act: Act,
+    work: () => T | Promise<T>,
+    say: (result: T) => string | Failure | null = () => null,
+  ): Promise<T> {
     const startedAtUnixMs = this.#clock();
     const put = async (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) => {
       const operationId = newId('a');
@@ -241,7 +245,9 @@ export class Audit {
       await put('failed', failure.message, failure);
       throw error;
     }
-    await put('succeeded', say(done));
+    // Work can return normally and still have failed.
+    const said = say(done);
+    await (said === null || typeof said === 'string' ? put('succeeded', said) : put('failed', said.message, said));
     return done;
   }
 
