@@ -15,6 +15,7 @@ import { watchPrompts } from './live/prompts.ts';
 import { watchTrial } from './live/trial.ts';
 import { keepLinksHere } from './route/router.ts';
 import { App, BundleApp } from './shell/app.tsx';
+import { reopenLastScreen } from './shell/last-screen.ts';
 import { followTheme } from './shell/theme.ts';
 import { queryClient } from './state/calls.ts';
 import { connect } from './state/connection.ts';
@@ -26,6 +27,7 @@ takeDroppedBundles();
 const isBundleOnly = location.search === BUNDLE_PAGE;
 if (isBundleOnly) void openBundle(fetch(BUNDLE_PATH).then((answer) => answer.blob()));
 else {
+  reopenLastScreen();
   connect();
   if (desktop !== null) keepLinksHere();
   watchFleet();

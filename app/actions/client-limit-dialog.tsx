@@ -1,4 +1,6 @@
 /** Asks for a client, a rate and a duration, and previews the limit. */
+import { useQuery } from '@tanstack/react-query';
+import { selectorsOf, totalOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
   clientSelectorSchema,
   limitRateSchema,
@@ -11,10 +13,26 @@ import type { Action } from '../../electron/contract/actions.ts';
 import { readDuration } from '../../electron/contract/quantities.ts';
 import { useCluster } from '../live/fleet.ts';
 import { calls } from '../state/calls.ts';
-import { TextField, useField } from '../ui/field.tsx';
+import { TextField } from '../ui/field.tsx';
 import { hintsFor } from '../ui/hints.tsx';
 import { Sentences } from '../ui/sentences.tsx';
+import { useForm } from '../ui/use-form.ts';
+import { formatCount } from '../words/format.ts';
 import { ChangeDialog } from './change-dialog.tsx';
+
+const REFRESH_MS = 3000;
+
+/** The report lists only the busiest clients, so the rate of any other is unknown. */
+function usePresentRate(clusterId: string, selector: string): string {
+  const { data, error } = useQuery(
+    calls.clients.traffic.queryOptions({ input: { clusterId }, refetchInterval: REFRESH_MS }),
+  );
+  const matching = data?.clients.filter((one) => selectorsOf(one).includes(selector)) ?? [];
+  if (data === undefined || error !== null || matching.length === 0) return 'unknown';
+  const requests = matching.reduce((sum, one) => sum + totalOf(one.calls), 0);
+  const rate = (requests * 1000) / Math.max(1000, data.toUnixMs - data.fromUnixMs);
+  return `${rate < 1 ? 'under 1' : formatCount(rate)} per second`;
+}
 
 /** `action` has the values that the form starts with. */
 export function ClientLimitDialog({
@@ -26,13 +44,18 @@ export function ClientLimitDialog({
 }) {
   const { clusterId } = action;
   const clusterName = useCluster(clusterId)?.name ?? 'cluster';
-  const clientField = useField(action.client);
-  const rateField = useField(String(action.rate));
-  const ttlField = useField(`${action.durationMs / 60_000}m`);
-  const client = clientSelectorSchema.safeParse(clientField.value.trim()).data;
-  const rate = rateField.value.trim() === '' ? undefined : limitRateSchema.safeParse(Number(rateField.value)).data;
-  const durationMs = readDuration(ttlField.value, { min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS, step: 1 });
-  const isValid = client !== undefined && rate !== undefined && typeof durationMs === 'number';
+  const initial = { client: action.client, rate: String(action.rate), ttl: `${action.durationMs / 60_000}m` };
+  const form = useForm(initial, (values, reject) => {
+    const client = clientSelectorSchema.safeParse(values.client.trim()).data;
+    const rate = values.rate.trim() === '' ? undefined : limitRateSchema.safeParse(Number(values.rate)).data;
+    const durationMs = readDuration(values.ttl, { min: MIN_LIMIT_TTL_MS, max: MAX_LIMIT_TTL_MS, step: 1 });
+    if (values.client.trim().length > MAX_SELECTOR_LENGTH)
+      reject('client', `Enter at most ${MAX_SELECTOR_LENGTH} characters.`);
+    if (rate === undefined) reject('rate', `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.`);
+    if (typeof durationMs !== 'number') return reject('ttl', durationMs.message);
+    return client === undefined || rate === undefined ? null : { ...action, client, rate, durationMs };
+  });
+  const present = usePresentRate(clusterId, form.values.client.trim());
   return (
     <ChangeDialog
       onClose={onClose}
@@ -41,7 +64,7 @@ export function ClientLimitDialog({
       verb="Limit the client"
       testId="limit-run"
       asksWhy
-      order={isValid ? { ...action, client, rate, durationMs } : null}
+      order={form.order}
       preview={{
         ask: calls.actions.preview.call,
         follows: 'typing',
@@ -60,26 +83,15 @@ export function ClientLimitDialog({
           label="Client"
           className="col-span-full"
           hint="A user, a certificate's common name, an IP address, or “NAME at ADDRESS”."
-          problem={
-            clientField.value.trim().length > MAX_SELECTOR_LENGTH
-              ? `Enter at most ${MAX_SELECTOR_LENGTH} characters.`
-              : null
-          }
-          {...clientField}
+          {...form.field('client')}
         />
         <TextField
           label="Requests per second"
           inputMode="numeric"
-          hint="The limit applies to the total across all nodes. 0 blocks the client."
-          problem={rate === undefined ? `Enter a whole number from 0 to ${MAX_LIMIT_RATE}.` : null}
-          {...rateField}
+          hint={`Last minute: ${present}. All nodes count together; 0 blocks the client.`}
+          {...form.field('rate')}
         />
-        <TextField
-          label="Expires after"
-          hint="For example 15m or 2h."
-          problem={typeof durationMs === 'number' ? null : durationMs.message}
-          {...ttlField}
-        />
+        <TextField label="Expires after" hint="For example 15m or 2h." {...form.field('ttl')} />
       </div>
     </ChangeDialog>
   );

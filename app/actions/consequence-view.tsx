@@ -5,6 +5,7 @@ import { formatDuration } from '../../cluster-node/shared/contract/common/wordin
 import type { Consequence } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';
+import { Fold } from '../ui/fold.tsx';
 import { hintsFor } from '../ui/hints.tsx';
 import { Sentences } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
@@ -14,6 +15,12 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
   const { consequence } = props;
   const loss = writeLossOf(consequence);
   const bringsBack = consequence.before.writable === false && consequence.after.writable === true;
+  const [before, after] = [consequence.before, consequence.after].map(quorumInWords);
+  // Otherwise the three facts would only say that nothing happens to them.
+  const hasEffect =
+    before !== after ||
+    consequence.expectedUnavailabilityMs !== 0 ||
+    consequence.predictedLeader !== props.cluster?.leader?.nodeId;
   const leader = props.cluster?.nodes.find((node) => node.nodeId === consequence.predictedLeader);
   return (
     <div className="grid gap-3">
@@ -32,42 +39,50 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
           tone="danger"
         />
       )}
-      <dl
-        className={cn(
-          'grid gap-px overflow-hidden rounded-lg border border-line bg-line',
-          props.compact === true ? 'grid-cols-[repeat(auto-fit,minmax(200px,1fr))]' : 'grid-cols-3',
-        )}
-      >
-        <Fact term="Quorum">
-          <Availability availability={consequence.before} />
-          <ArrowRight aria-label="becomes" className="mx-1.5 inline size-3.5 text-faint" />
-          <Availability availability={consequence.after} strong />
-        </Fact>
-        <Fact term="Expected leader">
-          {leader === undefined ? (
-            leaderInWords(consequence)
-          ) : (
-            <span className="inline-flex items-center gap-1.5">
-              <Swatch memberSlot={leader.memberSlot} />
-              {leader.name}
-              {props.cluster?.leader?.nodeId === leader.nodeId && <span className="text-faint">unchanged</span>}
-            </span>
+      {(hasEffect || props.compact) && (
+        <dl
+          className={cn(
+            'grid gap-px overflow-hidden rounded-lg border border-line bg-line',
+            props.compact === true ? 'grid-cols-[repeat(auto-fit,minmax(200px,1fr))]' : 'grid-cols-3',
           )}
-        </Fact>
-        <Fact term={bringsBack ? 'Writes' : 'Writes stop'}>
-          {bringsBack ? (
-            <span className="font-medium text-ok">resume</span>
-          ) : consequence.expectedUnavailabilityMs === null ? (
-            <span className="font-medium text-bad">
-              {consequence.undo === null ? 'permanently' : 'until you undo the action'}
-            </span>
-          ) : consequence.expectedUnavailabilityMs === 0 ? (
-            'not at all'
-          ) : (
-            `for about ${formatDuration(consequence.expectedUnavailabilityMs)}`
-          )}
-        </Fact>
-      </dl>
+        >
+          <Fact term="Quorum">
+            {before !== after && (
+              <>
+                {before}
+                <ArrowRight aria-label="becomes" className="mx-1.5 inline size-3.5 text-faint" />
+              </>
+            )}
+            <b className={cn('font-semibold whitespace-nowrap', consequence.after.writable === false && 'text-bad')}>
+              {after}
+            </b>
+          </Fact>
+          <Fact term="Expected leader">
+            {leader === undefined ? (
+              leaderInWords(consequence)
+            ) : (
+              <span className="inline-flex items-center gap-1.5">
+                <Swatch memberSlot={leader.memberSlot} />
+                {leader.name}
+                {props.cluster?.leader?.nodeId === leader.nodeId && <span className="text-faint">unchanged</span>}
+              </span>
+            )}
+          </Fact>
+          <Fact term={bringsBack ? 'Writes' : 'Writes stop'}>
+            {bringsBack ? (
+              <span className="font-medium text-ok">resume</span>
+            ) : consequence.expectedUnavailabilityMs === null ? (
+              <span className="font-medium text-bad">
+                {consequence.undo === null ? 'permanently' : 'until you undo the action'}
+              </span>
+            ) : consequence.expectedUnavailabilityMs === 0 ? (
+              'not at all'
+            ) : (
+              `for about ${formatDuration(consequence.expectedUnavailabilityMs)}`
+            )}
+          </Fact>
+        </dl>
+      )}
       <p className="text-dim">
         <span className="font-medium text-text">
           {consequence.undo !== null
@@ -87,30 +102,15 @@ function leaderInWords({ after }: Consequence): string {
   return after.writable ? 'any node' : 'none';
 }
 
-function Availability({ availability, strong = false }: { availability: Consequence['before']; strong?: boolean }) {
-  const words =
-    availability.writable === false
-      ? 'no writes'
-      : availability.writable === null
-        ? 'writes unknown'
-        : `tolerates ${Math.max(0, availability.tolerates)}`;
-  return (
-    <span
-      className={cn(
-        'whitespace-nowrap',
-        strong && 'font-semibold',
-        strong && availability.writable === false && 'text-bad',
-      )}
-    >
-      {availability.working} of {availability.voters}, {words}
-    </span>
-  );
+function quorumInWords({ working, voters, writable, tolerates }: Consequence['before']): string {
+  const writes = writable === null ? 'writes unknown' : writable ? `tolerates ${Math.max(0, tolerates)}` : 'no writes';
+  return `${working} of ${voters}, ${writes}`;
 }
 
 function Fact({ term, children }: { term: string; children: ReactNode }) {
   return (
     <div className="bg-panel px-3 py-2">
-      <dt className="text-2xs text-faint">{term}</dt>
+      <dt className="text-faint">{term}</dt>
       <dd className="mt-0.5">{children}</dd>
     </div>
   );
@@ -118,8 +118,7 @@ function Fact({ term, children }: { term: string; children: ReactNode }) {
 
 function Runs({ runs }: { runs: Consequence['runs'] }) {
   return (
-    <section aria-label="Commands and hosts">
-      <h3 className="mb-1 text-xs font-semibold text-dim">Commands and hosts</h3>
+    <Fold title="Commands and hosts">
       <ul className="overflow-hidden rounded-lg border border-line bg-bg font-mono text-xs">
         {runs.map((run) => (
           <li
@@ -131,6 +130,6 @@ function Runs({ runs }: { runs: Consequence['runs'] }) {
           </li>
         ))}
       </ul>
-    </section>
+    </Fold>
   );
 }

@@ -2,6 +2,7 @@ import type { Failure } from '../../electron/contract/model.ts';
 import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
 import { calls } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
+import { Fold } from '../ui/fold.tsx';
 import { Sentences } from '../ui/sentences.tsx';
 import type { Previewing } from './change-dialog.tsx';
 import { InOrder } from './in-order.tsx';
@@ -19,7 +20,11 @@ export const stepsPreview: Previewing<
       <Sentences tone="refusal" items={refusals} />
     ) : failure === undefined || failure.kind === 'badInput' ? (
       <>
-        <InOrder runs={runs} />
+        {runs.length > 0 && (
+          <Fold title="Steps">
+            <InOrder runs={runs} />
+          </Fold>
+        )}
         <Sentences tone="warning" items={warnings} />
       </>
     ) : (

@@ -22,7 +22,7 @@ export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
 /** Shows seconds only if the ticks need them. Midnight shows the date, and ticks that are months apart show the year. */
 export function tickText(atUnixMs: number, ticks: readonly number[]): string {
   const clock = formatClock(atUnixMs);
-  if (ticks.length > 1 && ticks.every((tick) => formatDateTime(tick).endsWith('-01 00:00')))
+  if (ticks.length > 1 && ticks.every((tick) => formatDateTime(tick).includes('-01 00:00')))
     return `${formatDay(atUnixMs).slice(2)} ${formatDate(atUnixMs).slice(0, 4)}`;
   if (clock === '00:00:00') return formatDay(atUnixMs);
   return ticks.every((tick) => tick % MINUTE_MS === 0) ? clock.slice(0, 5) : clock;

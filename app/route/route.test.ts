@@ -10,7 +10,7 @@ it('parses every route that it formats', () => {
     const route = { screen: 'host', hostId: 'h-ab12cd34', tab } as const;
     expect(parseRoute(formatRoute(route))).toEqual(route);
   }
-  for (const screen of ['fleet', 'audit', 'settings', 'about', 'gallery'] as const)
+  for (const screen of ['fleet', 'audit', 'settings', 'about'] as const)
     expect(parseRoute(formatRoute({ screen }))).toEqual({ screen });
 });
 

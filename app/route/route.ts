@@ -21,6 +21,12 @@ export const tabNames = {
 export type ClusterTab = keyof typeof tabNames;
 export const clusterTabs = Object.keys(tabNames) as readonly ClusterTab[];
 
+/** The name of a page by itself. "Status" and "General" mean nothing without their tab. */
+export function pageName(tab: ClusterTab): string {
+  const [name, section = name] = tabNames[tab];
+  return tab === 'nodes' || tab === 'settings' ? name : section;
+}
+
 /** Tabs of earlier releases, and the tab that each of their addresses opens. */
 const formerTabs: ReadonlyMap<string | undefined, ClusterTab> = new Map([['changes', 'settings']]);
 
@@ -28,11 +34,11 @@ export const hostTabs = ['overview', 'hardware', 'journal', 'setup'] as const;
 export type HostTab = (typeof hostTabs)[number];
 
 /** Screens without a subject: their address is their name. */
-const plainScreens = ['fleet', 'audit', 'settings', 'about', 'gallery', 'bundle'] as const;
+const plainScreens = ['fleet', 'audit', 'settings', 'about', 'bundle'] as const;
 
 export type Route =
   | { readonly screen: (typeof plainScreens)[number] }
-  /** Without a cluster: the first one. */
+  /** Without a cluster: all incidents, or a period of the first cluster. */
   | { readonly screen: 'incidents'; readonly clusterId?: string }
   | { readonly screen: 'host'; readonly hostId: string; readonly tab: HostTab }
   | {

@@ -1,5 +1,5 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
-import { lazy, memo, type ReactNode, Suspense, useEffect } from 'react';
+import { lazy, memo, Suspense, useEffect } from 'react';
 import { GlobalDialogs } from '../actions/action-dialog.tsx';
 import { closeIfLeft } from '../actions/requests.ts';
 import { fleet } from '../live/fleet.ts';
@@ -24,11 +24,6 @@ import { OperationTray } from './operation-tray.tsx';
 import { usePageTitle } from './page-title.ts';
 import { Prompts } from './prompt-dialog.tsx';
 import { Sidebar } from './sidebar.tsx';
-
-/** For developers of the console, who type its address. Nothing links to it. */
-const GalleryScreen = lazy(async () => ({
-  default: (await import('../screens/gallery/gallery-screen.tsx')).GalleryScreen,
-}));
 
 const IncidentsScreen = lazy(() => import('../screens/incidents/incidents-screen.tsx'));
 const BundleScreen = lazy(() => import('../screens/incidents/bundle-screen.tsx'));
@@ -67,7 +62,9 @@ export function App() {
             className="relative min-h-0 flex-1 overflow-y-auto outline-none [container-type:size]"
           >
             <ErrorBoundary key={subjectOf(shown)} place={shown}>
-              <Screen route={shown} />
+              <Suspense>
+                <Screen route={shown} />
+              </Suspense>
             </ErrorBoundary>
           </main>
           <TerminalDock />
@@ -127,60 +124,21 @@ function OpenPalette() {
 }
 
 const Screen = memo(function Screen({ route }: { route: Route }) {
+  const isFleetKnown = useStore(fleet, (value) => value !== null);
+  if (route.screen === 'settings') return <SettingsScreen />;
+  if (route.screen === 'about') return <AboutScreen />;
+  if (route.screen === 'bundle') return <BundleScreen />;
+  if (!isFleetKnown) return <p className="p-10 text-center text-dim">Loading hosts and clusters…</p>;
   switch (route.screen) {
     case 'fleet':
-      return (
-        <OnceKnown>
-          <FleetScreen />
-        </OnceKnown>
-      );
+      return <FleetScreen />;
     case 'cluster':
-      return (
-        <OnceKnown>
-          <ClusterScreen route={route} />
-        </OnceKnown>
-      );
+      return <ClusterScreen route={route} />;
     case 'host':
-      return (
-        <OnceKnown>
-          <HostScreen hostId={route.hostId} tab={route.tab} />
-        </OnceKnown>
-      );
+      return <HostScreen hostId={route.hostId} tab={route.tab} />;
     case 'incidents':
-      return (
-        <OnceKnown>
-          <Suspense fallback={null}>
-            <IncidentsScreen clusterId={route.clusterId} />
-          </Suspense>
-        </OnceKnown>
-      );
-    case 'bundle':
-      return (
-        <Suspense fallback={null}>
-          <BundleScreen />
-        </Suspense>
-      );
+      return <IncidentsScreen clusterId={route.clusterId} />;
     case 'audit':
-      return (
-        <OnceKnown>
-          <AuditScreen />
-        </OnceKnown>
-      );
-    case 'settings':
-      return <SettingsScreen />;
-    case 'about':
-      return <AboutScreen />;
-    case 'gallery':
-      return (
-        <Suspense fallback={null}>
-          <GalleryScreen />
-        </Suspense>
-      );
+      return <AuditScreen />;
   }
 });
-
-/** Shows a screen only after the first snapshot of the fleet has arrived. */
-function OnceKnown({ children }: { children: ReactNode }) {
-  const known = useStore(fleet, (value) => value !== null);
-  return known ? children : <p className="p-10 text-center text-dim">Loading hosts and clusters…</p>;
-}

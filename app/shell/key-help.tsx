@@ -1,12 +1,12 @@
-import { clusterTabs, tabNames } from '../route/route.ts';
+import { pageName } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { keyHelpOpen, tabKeys } from './keys.ts';
+import { keyHelpOpen, tabsByKey } from './keys.ts';
 
 const keys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
   ['/', 'go to the filter of this screen'],
-  ['g f', 'go to the fleet; g i: incidents; g a: the audit; g s: settings'],
+  ['g f', 'go to the fleet; g i: incidents; g a: the audit; g p: preferences'],
   ['1 … 9', 'go to the first to ninth cluster in the sidebar'],
   ['Esc', 'close the open dialog, or go back'],
   ['Alt ← →', 'go back or forward'],
@@ -14,7 +14,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['Arrow keys', 'in the Faults matrix: move between links; Space selects or deselects a link'],
   ['Arrow keys, Page, Home, End', 'in the Paxos log: move by entry, by page, or to the start or end'],
   ['?', 'show this list'],
-  ...clusterTabs.map((tab) => [tabKeys[tab], tabNames[tab].join(' › ')] as const),
+  ...Array.from(tabsByKey, ([key, tabs]) => [key, tabs.map(pageName).join('; again: ')] as const),
 ];
 
 export function KeyHelp() {

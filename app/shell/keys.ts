@@ -3,7 +3,7 @@
  * cluster.
  */
 import { fleet } from '../live/fleet.ts';
-import { type ClusterTab, clusterTabs, parseRoute, type Route } from '../route/route.ts';
+import { clusterTabs, pageName, parseRoute, type Route } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import { createStore } from '../state/store.ts';
 import { canGo } from './back-forward.ts';
@@ -13,21 +13,8 @@ export const keyHelpOpen = createStore(false);
 export const paletteOpening = createStore<number | null>(null);
 let openings = 0;
 
-export const tabKeys: Record<ClusterTab, string> = {
-  overview: 'o',
-  clients: 'w',
-  nodes: 'n',
-  charts: 'm',
-  log: 'l',
-  journal: 'j',
-  data: 'd',
-  faults: 'x',
-  drills: 'r',
-  backups: 'b',
-  alerts: 'e',
-  access: 'u',
-  settings: 'c',
-};
+/** The pages of a cluster by the first letter of their name. Pressing a letter again goes to its next page. */
+export const tabsByKey = Map.groupBy(clusterTabs, (tab) => pageName(tab).charAt(0).toLowerCase());
 
 /** Text that was typed after Ctrl K, before the palette was rendered. */
 let typedAhead = '';
@@ -49,7 +36,7 @@ const places: Readonly<Record<string, Route>> = {
   f: { screen: 'fleet' },
   i: { screen: 'incidents' },
   a: { screen: 'audit' },
-  s: { screen: 'settings' },
+  p: { screen: 'settings' },
 };
 const SEQUENCE_MS = 1500;
 let goPressedAtMs = Number.NEGATIVE_INFINITY;
@@ -104,9 +91,11 @@ function onPlainKey(key: string, atMs: number): boolean {
 
 function routeOf(key: string): Route | null {
   const route = parseRoute(location.hash);
-  const tab = clusterTabs.find((each) => tabKeys[each] === key);
-  if (tab !== undefined)
-    return route.screen === 'cluster' ? { screen: 'cluster', clusterId: route.clusterId, tab } : null;
+  const tabs = tabsByKey.get(key);
+  if (tabs !== undefined && route.screen === 'cluster') {
+    const tab = tabs[(tabs.indexOf(route.tab) + 1) % tabs.length] ?? route.tab;
+    return { screen: 'cluster', clusterId: route.clusterId, tab };
+  }
   const cluster = /^[1-9]$/.test(key) ? fleet.get()?.clusters[Number(key) - 1] : undefined;
   return cluster === undefined ? null : { screen: 'cluster', clusterId: cluster.clusterId, tab: 'overview' };
 }

@@ -1,57 +1,22 @@
-/** Running operations, one line each, below the screen. Finished ones are in a drawer that the sidebar opens. */
+/** Running operations, one line each, below the screen. Finished ones are in the audit log. */
 import { X } from 'lucide-react';
-import { useState } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import { dismissLateFailure, type LateFailure, lateFailures } from '../actions/late-failures.ts';
 import { ProgressBar, StepMark, watchedOperations } from '../actions/operation-progress.tsx';
-import { openDialog, ask } from '../actions/requests.ts';
-import { undoOf } from '../actions/undo.ts';
+import { openDialog } from '../actions/requests.ts';
 import { fleet } from '../live/fleet.ts';
 import { isRunning, useOperations } from '../live/operations.ts';
-import { engineNow, useNow } from '../state/clock.ts';
-import { createStore, useStore } from '../state/store.ts';
+import { useNow } from '../state/clock.ts';
+import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
-import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
-import { formatClock } from '../words/format.ts';
-import { failuresAfter, sayHow } from './results.ts';
-
-const drawerOpen = createStore(false);
-
-/** Counts the failures since the window or the drawer was last opened. */
-export function DrawerButton() {
-  const isOpen = useStore(drawerOpen);
-  const finished = useOperations().filter((one) => !isRunning(one));
-  const [seenAtUnixMs, setSeenAt] = useState(engineNow);
-  const failures = isOpen ? 0 : failuresAfter(finished, seenAtUnixMs);
-  if (finished.length === 0) return null;
-  const toggle = () => {
-    drawerOpen.set(!isOpen);
-    setSeenAt(engineNow());
-  };
-  return (
-    <Button
-      look="ghost"
-      className="w-full justify-between px-2 font-normal aria-expanded:bg-raise"
-      aria-expanded={isOpen}
-      data-testid="finished-operations"
-      onClick={toggle}
-    >
-      Finished operations
-      <span aria-live="polite" className={cn('text-xs', failures > 0 ? 'font-semibold text-bad' : 'text-faint')}>
-        {failures > 0 ? `${failures} failed` : finished.length}
-      </span>
-    </Button>
-  );
-}
 
 export function OperationTray() {
   const snapshot = useStore(fleet);
   const watched = useStore(watchedOperations);
   const late = useStore(lateFailures);
-  const isOpen = useStore(drawerOpen);
-  const results = useOperations().filter((one) => isOpen || isRunning(one));
+  const running = useOperations().filter(isRunning);
   return (
     <section
       aria-label="Operations"
@@ -62,50 +27,35 @@ export function OperationTray() {
       {late.map((failure) => (
         <LateResult key={failure.id} {...failure} />
       ))}
-      {results
+      {running
         .filter(({ operationId }) => !watched.has(operationId))
         .map((operation) => (
-          <Result
+          <Progress
             key={operation.operationId}
             operation={operation}
             cluster={snapshot?.clusters.find(({ clusterId }) => clusterId === operation.clusterId) ?? null}
-            isNewest={operation === results[0]}
           />
         ))}
     </section>
   );
 }
 
-function Result(props: { operation: Operation; cluster: ClusterView | null; isNewest: boolean }) {
-  const { operation, cluster, isNewest } = props;
-  const { operationId, title, state, endedAtUnixMs } = operation;
-  const undo = isNewest ? undoOf(operation, cluster) : null;
-  const running = isRunning(operation);
+function Progress({ operation, cluster }: { operation: Operation; cluster: ClusterView | null }) {
+  const { operationId, title, state, steps } = operation;
+  const step = steps.find((one) => one.state === 'running')?.step;
   return (
-    <article
-      className={cn(
-        'flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t',
-        state === 'failed' && 'bg-badwash',
-      )}
-    >
+    <article className="flex items-center gap-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <StepMark state={state} className="size-4" />
       <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
         <Title title={title} clusterName={cluster?.name} />
-        <span className="text-dim"> · {sayHow(operation)}</span>
+        <span className="text-dim"> · {step ?? state}</span>
       </p>
-      {running && (
-        <div className="w-40">
-          <ProgressBar operation={operation} />
-        </div>
-      )}
-      <span className="text-xs whitespace-nowrap text-dim">
-        {endedAtUnixMs === null ? <Running operation={operation} /> : formatClock(endedAtUnixMs)}
+      <div className="w-40">
+        <ProgressBar operation={operation} />
+      </div>
+      <span className="whitespace-nowrap text-dim">
+        <Running operation={operation} />
       </span>
-      {undo !== null && (
-        <Button needsEngine size="sm" onClick={() => ask(undo.action)}>
-          {undo.label}…
-        </Button>
-      )}
       <Button
         look="ghost"
         size="sm"

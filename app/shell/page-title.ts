@@ -12,7 +12,8 @@ export function usePageTitle(route: Route): void {
       ? value?.clusters.find(({ clusterId }) => clusterId === route.clusterId)?.name
       : undefined,
   );
-  const place = cluster ?? route.screen.replace(/^./, (first) => first.toUpperCase());
+  const screen = route.screen === 'settings' ? 'preferences' : route.screen;
+  const place = cluster ?? screen.replace(/^./, (first) => first.toUpperCase());
   useEffect(() => {
     document.title = `${unread > 0 ? `(${unread}) ` : ''}${place} · Synod`;
   }, [unread, place]);

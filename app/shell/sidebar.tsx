@@ -1,24 +1,28 @@
-import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
-import { type ReactNode, useSyncExternalStore } from 'react';
+import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Sun } from 'lucide-react';
+import { type ReactNode, useState, useSyncExternalStore } from 'react';
+import { concerns } from '../../electron/contract/incidents.ts';
 import { fleet } from '../live/fleet.ts';
+import { incidents } from '../live/incidents/incidents.ts';
+import { useOperations } from '../live/operations.ts';
 import { formatRoute, type Route } from '../route/route.ts';
 import { useLinkAtTime } from '../route/router.ts';
+import { engineNow } from '../state/clock.ts';
 import { useEngineReached } from '../state/connection.ts';
 import { theme } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
-import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { HealthIcon } from '../ui/condition.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
-import { plural } from '../words/format.ts';
+import { formatZone } from '../words/format.ts';
 import { canGo, followHistory } from './back-forward.ts';
-import { IncidentBell } from './incident-bell.tsx';
 import { keyHelpOpen, openPalette } from './keys.ts';
-import { DrawerButton } from './operation-tray.tsx';
+import { failuresAfter } from './results.ts';
 
 export function Sidebar({ route }: { route: Route }) {
   const snapshot = useStore(fleet);
+  const zone = formatZone(snapshot?.atUnixMs ?? engineNow());
   const reached = useEngineReached();
+  const unread = useStore(incidents).filter(({ isRead }) => !isRead);
   const linkTo = useLinkAtTime();
   const shown = snapshot?.clusters.find(({ clusterId, nodes }) =>
     route.screen === 'host'
@@ -31,17 +35,14 @@ export function Sidebar({ route }: { route: Route }) {
       className="row-span-2 flex min-h-0 flex-col gap-0.5 overflow-y-auto border-r border-line px-2.5 py-3.5"
     >
       <div className="mb-2 flex items-center justify-between">
-        <a href={formatRoute({ screen: 'fleet' })} className="flex items-center gap-1.5 py-1 pl-2 font-semibold">
+        <p className="flex items-center gap-1.5 py-1 pl-2 font-semibold">
           <svg aria-hidden viewBox="0 0 16 16" className="size-4 text-accent">
             <circle cx="8" cy="8" r="6.9" fill="none" stroke="currentColor" strokeWidth="1.8" />
             <circle cx="8" cy="8" r="3" fill="currentColor" />
           </svg>
           Synod
-        </a>
-        <span className="flex items-center">
-          <BackButtons />
-          <IncidentBell />
-        </span>
+        </p>
+        <BackButtons />
       </div>
       <button
         type="button"
@@ -55,20 +56,20 @@ export function Sidebar({ route }: { route: Route }) {
         </kbd>
       </button>
       <Entry href={formatRoute({ screen: 'fleet' })} current={route.screen === 'fleet'}>
-        <span>Fleet</span>
-        <span className="text-xs text-faint">{snapshot !== null && plural(snapshot.hosts.length, 'host')}</span>
+        Fleet
       </Entry>
       <Entry
         href={(route.screen === 'incidents' ? formatRoute : linkTo)({
           screen: 'incidents',
-          ...(shown && { clusterId: shown.clusterId }),
+          ...(shown &&
+            unread.every((one) => concerns(one, shown.clusterId, shown.nodes)) && { clusterId: shown.clusterId }),
         })}
         current={route.screen === 'incidents' || route.screen === 'bundle'}
       >
-        Incidents
+        Incidents <Count count={unread.length} of="unread" />
       </Entry>
       <Entry href={formatRoute({ screen: 'audit' })} current={route.screen === 'audit'}>
-        Audit
+        Audit {snapshot !== null && route.screen !== 'audit' && <FailureCount />}
       </Entry>
       <h2 className="eyebrow mx-2.5 mt-4 mb-1">Clusters</h2>
       {snapshot?.clusters.map((cluster) => (
@@ -88,29 +89,26 @@ export function Sidebar({ route }: { route: Route }) {
             />
             <span className="truncate">{cluster.name}</span>
           </span>
-          <span className="text-xs text-faint">{cluster.nodes.length}</span>
         </Entry>
       ))}
       {snapshot?.clusters.length === 0 && <p className="px-2.5 py-1 text-xs text-faint">none yet</p>}
       <div className="mt-auto pt-4">
-        {snapshot !== null && <DrawerButton />}
         <Entry
           href={formatRoute({ screen: 'settings' })}
           current={route.screen === 'settings' || route.screen === 'about'}
         >
-          <span className="flex items-center gap-2">
-            <Settings aria-hidden className="size-4" /> Settings
-          </span>
+          Preferences
         </Entry>
       </div>
-      <div className="flex items-center justify-between pl-1">
+      <div className="flex items-center pl-2.5">
+        <p className="mr-auto text-faint" data-testid="time-zone">
+          Times: {zone === 'UTC' ? zone : `UTC${zone}`}
+        </p>
         <ThemeSwitch />
-        <Button look="ghost" size="sm" onClick={() => keyHelpOpen.set(true)} aria-label="Keyboard shortcuts">
+        <IconAction label="Keyboard shortcuts (?)" onClick={() => keyHelpOpen.set(true)}>
           <Keyboard aria-hidden className="size-4" />
-          <kbd className="rounded border border-line px-1 font-mono text-2xs">?</kbd>
-        </Button>
+        </IconAction>
       </div>
-      {snapshot !== null && <p className="px-2.5 text-2xs text-faint">engine {snapshot.engineVersion}</p>}
     </nav>
   );
 }
@@ -121,12 +119,30 @@ function Entry(props: { href: string; current: boolean; children: ReactNode }) {
       href={props.href}
       aria-current={props.current ? 'page' : undefined}
       className={cn(
-        'flex items-center justify-between gap-2 rounded-md px-2.5 py-1.5 text-dim hover:bg-raise hover:text-text',
-        props.current && 'bg-raise font-medium text-text',
+        'flex items-center justify-between gap-2 rounded-md px-2.5 py-1.5',
+        props.current
+          ? 'bg-accent font-medium text-onaccent [&_svg]:text-onaccent'
+          : 'text-dim hover:bg-raise hover:text-text',
       )}
     >
       {props.children}
     </a>
+  );
+}
+
+/** Counts the operations that have failed since the window was opened or the audit log was left. */
+function FailureCount() {
+  const [sinceUnixMs] = useState(engineNow);
+  return <Count count={failuresAfter(useOperations(), sinceUnixMs)} of="failed" />;
+}
+
+function Count({ count, of }: { count: number; of: string }) {
+  return (
+    count > 0 && (
+      <span className="rounded-full bg-bad px-1.5 text-2xs font-semibold text-onaccent">
+        {count} {of}
+      </span>
+    )
   );
 }
 
@@ -137,15 +153,9 @@ function ThemeSwitch() {
   const Icon = icons[chosen];
   const next = theme.choices[(theme.choices.indexOf(chosen) + 1) % theme.choices.length] ?? 'system';
   return (
-    <Button
-      look="ghost"
-      size="sm"
-      onClick={() => theme.choose(next)}
-      aria-label={`Theme: ${chosen}. Change to ${next}.`}
-    >
+    <IconAction label={`Theme: ${chosen}. Change to ${next}.`} onClick={() => theme.choose(next)}>
       <Icon aria-hidden className="size-4" />
-      <span className="capitalize">{chosen}</span>
-    </Button>
+    </IconAction>
   );
 }
 

@@ -51,7 +51,7 @@ function BuiltMenu({ trigger, children, wish }: MenuProps & { wish: MouseEvent |
       <Base.Trigger ref={button} render={trigger} />
       <Base.Portal>
         <Base.Positioner sideOffset={6} align="end" className="z-50 outline-none">
-          <Base.Popup className="min-w-44 rounded-lg border border-edge bg-panel p-1 shadow-xl shadow-black/30 outline-none">
+          <Base.Popup className="max-h-(--available-height) min-w-44 overflow-y-auto rounded-lg border border-edge bg-panel p-1 shadow-xl shadow-black/30 outline-none">
             {children}
           </Base.Popup>
         </Base.Positioner>

@@ -51,7 +51,7 @@ describe('formatting', () => {
     expect(formatClock(at)).toBe(here.join(':'));
     timeZone.choose('utc');
     expect(formatClock(at, true)).toBe('23:05:06.078');
-    expect(formatDateTime(at)).toBe('2026-01-02 23:05');
+    expect(formatDateTime(at)).toBe('2026-01-02 23:05 UTC');
     timeZone.choose('local');
   });
 });

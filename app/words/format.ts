@@ -1,7 +1,7 @@
 /** Formats numbers and times for the screen. */
 
 import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatTime } from '../../electron/contract/times.ts';
+import { formatZonedTime } from '../../electron/contract/times.ts';
 import { timeZone } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
@@ -54,14 +54,19 @@ export function formatClock(unixMs: number, millis = false): string {
   return inChosenZone(unixMs).slice(11, millis ? 23 : 19);
 }
 
-/** Day and time, "2026-11-26 14:21". */
+/** Day and time, "2026-11-26 14:21 +01:00". */
 export function formatDateTime(unixMs: number): string {
   return formatMoment(unixMs).replace(/(?<=:\d\d):\d\d/, '');
 }
 
-/** With seconds, "2026-11-26 14:21:53", and with the offset if the clock showed that time twice. */
+/** With seconds, "2026-11-26 14:21:53 +01:00". */
 export function formatMoment(unixMs: number): string {
-  return formatTime(unixMs, timeZone.store.get() === 'utc' ? 'UTC' : undefined);
+  return formatZonedTime(unixMs, timeZone.store.get() === 'utc' ? 'UTC' : undefined);
+}
+
+/** The selected zone at the given time: "UTC" or "+01:00". */
+export function formatZone(unixMs: number): string {
+  return formatMoment(unixMs).slice(20);
 }
 
 /** "2026-11-26". */

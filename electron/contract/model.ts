@@ -265,6 +265,8 @@ export const clusterViewSchema = z.object({
   /** Set while those wait for an apply. */
   lastApplied: configuredSchema.required().optional(),
   health: healthSchema,
+  /** What the headline describes, as keys of the symptoms of incidents. */
+  symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
   clients: clientsViewSchema.optional(),
   /** The most serious first. Likewise. */

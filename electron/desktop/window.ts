@@ -5,7 +5,7 @@ import { APP_ORIGIN } from './origin.ts';
 import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
 
 export interface WindowOptions {
-  /** The screen to open. null: the fleet. */
+  /** The screen to open. null: the one that was shown last. */
   readonly link: string | null;
   readonly preload: string;
   /** Icon for the task bar. */

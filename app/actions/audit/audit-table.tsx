@@ -5,12 +5,17 @@ import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
+import { type Operation } from '../../../electron/contract/model.ts';
 import { auditColumns, type Columns } from '../../../electron/contract/tables.ts';
+import { useCluster } from '../../live/fleet.ts';
 import { isRunning, useOperations } from '../../live/operations.ts';
+import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Table } from '../../ui/table.tsx';
 import { formatDateTime } from '../../words/format.ts';
 import { StepMark } from '../operation-progress.tsx';
+import { ask } from '../requests.ts';
+import { undoOf } from '../undo.ts';
 import { AuditDetails } from './audit-details.tsx';
 
 const classes = {
@@ -82,13 +87,25 @@ function Title({ entry, isOpen, onOpen }: { entry: AuditEntry; isOpen: boolean; 
 }
 
 function Result({ operationId, result }: AuditEntry) {
-  const state = useOperations().some((each) => each.operationId === operationId && isRunning(each))
-    ? 'running'
-    : result;
+  const operations = useOperations();
+  const [newest] = operations;
+  const state = operations.some((each) => each.operationId === operationId && isRunning(each)) ? 'running' : result;
   return (
     <span className="flex items-center gap-1.5">
       <StepMark state={state} />
       {state}
+      {newest?.operationId === operationId && <UndoButton operation={newest} />}
     </span>
+  );
+}
+
+function UndoButton({ operation }: { operation: Operation }) {
+  const undo = undoOf(operation, useCluster(operation.clusterId ?? ''));
+  return (
+    undo && (
+      <Button needsEngine size="sm" onClick={() => ask(undo.action)}>
+        {undo.label}…
+      </Button>
+    )
   );
 }

@@ -1,25 +1,17 @@
 /** Fields for a host's name, address and login. */
+import { networkFields, networkTexts } from '../../../electron/contract/host-network.ts';
 import { SelectField, TextField } from '../../ui/field.tsx';
-import { nameProblem } from '../field-problems.ts';
-import { PortField } from '../port-field.tsx';
-import { addressProblem, type LoginForm } from './login-form.ts';
-import { NetworkFields } from './network-fields.tsx';
-import { transports, ViaField } from './way-fields.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { type Fields } from '../../ui/use-form.ts';
+import type { LoginForm } from './login-form.ts';
 
-export function LoginFields({
-  form,
-  keyProblem,
-  onChange,
-}: {
-  form: LoginForm;
-  keyProblem?: string | undefined;
-  onChange: (part: Partial<LoginForm>) => void;
-}) {
-  /** Binds an input to a field of the form. */
-  const typed = (field: 'name' | 'address' | 'user' | 'keyPath' | 'auth' | 'transport') => ({
-    value: form[field],
-    onChange: (event: { target: { value: string } }) => onChange({ [field]: event.target.value }),
-  });
+const transports = [
+  { value: 'builtin', label: "Synod's built-in SSH client" },
+  { value: 'openssh', label: "this computer's ssh, for SSH certificates and hardware keys" },
+];
+
+export function LoginFields({ form, keyProblem }: { form: Fields<LoginForm>; keyProblem?: string | undefined }) {
+  const { field, values } = form;
   return (
     <div className="grid grid-cols-6 gap-3">
       <TextField
@@ -27,22 +19,20 @@ export function LoginFields({
         label="Name"
         placeholder="db-1"
         hint="lower-case letters, digits and hyphens"
-        problem={nameProblem(form.name)}
-        {...typed('name')}
+        {...field('name')}
       />
       <TextField
         className="col-span-4"
         label="Address"
         placeholder="10.0.0.11 or db-1.example.net"
-        problem={addressProblem(form.address)}
-        {...typed('address')}
+        {...field('address')}
       />
-      <PortField className="col-span-2" label="Port" value={form.port} onChange={(port) => onChange({ port })} />
-      <TextField className="col-span-2" label="User" {...typed('user')} />
+      <TextField className="col-span-2" label="Port" inputMode="numeric" {...field('port')} />
+      <TextField className="col-span-2" label="User" {...field('user')} />
       <SelectField
         className="col-span-4"
         label="Log in with"
-        {...typed('auth')}
+        {...field('auth')}
         options={[
           { value: 'default', label: "SSH agent, then the user's default keys" },
           { value: 'agent', label: 'SSH agent only' },
@@ -50,22 +40,37 @@ export function LoginFields({
           { value: 'password', label: 'a password (asked for when connecting)' },
         ]}
       />
-      {form.auth === 'key' && (
+      {values.auth === 'key' && (
         <TextField
           className="col-span-6"
           label="Path to the private key"
           placeholder="~/.ssh/id_ed25519"
           hint="on the computer where Synod runs"
+          {...field('keyPath')}
           problem={keyProblem}
-          {...typed('keyPath')}
         />
       )}
-      <SelectField className="col-span-6" label="SSH client" {...typed('transport')} options={transports} />
+      <SelectField className="col-span-6" label="SSH client" {...field('transport')} options={transports} />
+      <TextField
+        className="col-span-6"
+        label="Jump hosts"
+        placeholder="from the SSH configuration"
+        hint="In order, such as user@gate:22,inner. Enter “none” to connect directly."
+        {...field('via')}
+      />
       <div className="col-span-6">
-        <ViaField value={form.via} onChange={(via) => onChange({ via })} />
-      </div>
-      <div className="col-span-6">
-        <NetworkFields form={form} onChange={onChange} />
+        <Fold
+          title="Peer and client addresses"
+          testId="host-network"
+          startsOpen={networkFields.some((name) => values[name] !== '')}
+        >
+          <div className="grid grid-cols-2 gap-3">
+            {networkFields.map((name) => {
+              const { label, meaning, standard } = networkTexts[name];
+              return <TextField key={name} label={label} hint={`${meaning}. Empty: ${standard}`} {...field(name)} />;
+            })}
+          </div>
+        </Fold>
       </div>
     </div>
   );

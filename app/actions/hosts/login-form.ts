@@ -1,14 +1,20 @@
 /** The form for a host's name, address and login, and its validation. */
 import { givenAddressSchema } from '../../../electron/contract/address.ts';
 import type { HostChange } from '../../../electron/contract/host-change.ts';
-import { type NetworkChange, networkFields, networkOf } from '../../../electron/contract/host-network.ts';
-import type { HostAuth } from '../../../electron/contract/login.ts';
+import {
+  givenNetworkSchema,
+  type NetworkChange,
+  networkFields,
+  networkOf,
+} from '../../../electron/contract/host-network.ts';
+import { givenJumpsSchema, type HostAuth } from '../../../electron/contract/login.ts';
 import type { HostView, NewHost } from '../../../electron/contract/model.ts';
+import { type Reject } from '../../ui/use-form.ts';
 import { nameProblem, portProblem } from '../field-problems.ts';
-import { blankNetwork, networkProblem } from './network-fields.tsx';
-import { viaProblem } from './way-fields.tsx';
 
-const blank = {
+/** An empty field means its default. */
+export const blankNetwork = { peerAddress: '', clientAddress: '', listenPeer: '', listenClient: '' };
+export const blankLogin = {
   name: '',
   address: '',
   port: '22',
@@ -19,15 +25,14 @@ const blank = {
   via: '',
   ...blankNetwork,
 };
-export type LoginForm = typeof blank;
-export const blankLogin: LoginForm = blank;
+export type LoginForm = typeof blankLogin;
 
 export function loginFormOf(host: HostView): LoginForm {
   const { name, address, port, user, auth, transport, via } = host;
   const network = Object.fromEntries(networkFields.map((field) => [field, host[field] ?? '']));
   const keyPath = auth.kind === 'key' ? auth.path : '';
   return {
-    ...blank,
+    ...blankLogin,
     ...network,
     name,
     address,
@@ -40,35 +45,28 @@ export function loginFormOf(host: HostView): LoginForm {
   };
 }
 
-/** null: valid or empty. */
-export function addressProblem(address: string): string | null {
-  if (address.trim() === '') return null;
-  return givenAddressSchema.safeParse(address).error?.issues[0]?.message ?? null;
-}
+const schemas = { ...givenNetworkSchema.shape, address: givenAddressSchema, via: givenJumpsSchema };
 
-/** null: a field is missing or invalid. */
-export function loginOf(form: LoginForm): (NewHost & { via: string | null }) | null {
+/** null: a field is missing. */
+export function loginOf(form: LoginForm, reject: Reject<LoginForm>): (NewHost & { via: string | null }) | null {
   const { name, user, port } = form;
   const address = form.address.trim();
-  const problems = [
-    nameProblem(name),
-    addressProblem(address),
-    portProblem(port),
-    viaProblem(form.via),
-    ...networkFields.map((field) => networkProblem(field, form[field])),
-  ];
+  reject('name', nameProblem(name));
+  reject('port', portProblem(port));
+  for (const field of ['address', 'via', ...networkFields] as const)
+    if (form[field].trim() !== '')
+      reject(field, schemas[field].safeParse(form[field].trim()).error?.issues[0]?.message);
   const needed = [name, address, user, port, form.auth === 'key' ? form.keyPath : 'none'];
-  const isWhole = needed.every((field) => field !== '');
-  if (!isWhole || problems.some((problem) => problem !== null)) return null;
+  if (needed.includes('')) return null;
   const transport = form.transport === 'openssh' ? 'openssh' : 'builtin';
   const via = form.via.trim() === '' ? null : form.via.trim();
   const network = networkOf(networkIn(form));
   return { name, address, port: Number(port), user, auth: authOf(form), transport, via, ...network };
 }
 
-/** The changed fields. null: nothing has changed, or a field is missing or invalid. */
-export function changeOf(host: HostView, form: LoginForm): HostChange | null {
-  const login = loginOf(form);
+/** The changed fields. null: nothing has changed, or a field is missing. */
+export function changeOf(host: HostView, form: LoginForm, reject: Reject<LoginForm>): HostChange | null {
+  const login = loginOf(form, reject);
   if (login === null) return null;
   const changed = Object.entries({ ...login, ...networkIn(form) }).filter(
     ([field, value]) => JSON.stringify(value) !== JSON.stringify(host[field as keyof typeof login] ?? null),

@@ -6,7 +6,7 @@ import { useAtNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { formatClock } from '../../words/format.ts';
+import { formatZone, formatClock } from '../../words/format.ts';
 import { nextMoveOf } from './next-move.ts';
 import { isTrialDown, RestartTrial } from './restart-trial.tsx';
 import { WayButtons } from './way-buttons.tsx';
@@ -49,7 +49,7 @@ export function Since({ at }: { at: number }) {
   const lasted = useAtNow((now) => formatDuration(Math.max(1000, Math.floor((now - at) / 1000) * 1000)));
   return (
     <span className="text-sm whitespace-nowrap text-dim">
-      since {formatClock(at)}, for {lasted}
+      since {formatClock(at)} {formatZone(at)}, for {lasted}
     </span>
   );
 }

@@ -1,4 +1,4 @@
-/** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
+/** The incidents that the engine keeps. They are counted in the sidebar and, if switched on, shown as notifications. */
 
 import { formatDuration, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
@@ -21,7 +21,7 @@ import { isNotifying, notify } from './notify.ts';
 /** Newest first. Only those of clusters and hosts that are still in the fleet: a later one may have the same name. */
 export const incidents = createStore<readonly Incident[]>([]);
 
-/** After a long absence only the newest incidents get a notification. The bell lists all. */
+/** After a long absence only the newest incidents get a notification. The Incidents screen lists all. */
 const MOST_AT_ONCE = 5;
 const ENGINE_LOST_AFTER_MS = 5000;
 

@@ -23,13 +23,7 @@ export function AuditScreen() {
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
       <header className="flex items-start gap-4">
-        <div>
-          <h1 className="text-xl font-semibold">Audit</h1>
-          <p className="text-dim">
-            The audit log lists the changes made from this console and, for its clusters, from other consoles, newest
-            first.
-          </p>
-        </div>
+        <h1 className="text-xl font-semibold">Audit</h1>
         <div className="ml-auto">
           <ExportMenu wanted={wanted} />
         </div>

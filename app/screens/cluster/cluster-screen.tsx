@@ -52,7 +52,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const sections = sectionsOf(tab);
   return (
     <>
-      <StatusBand cluster={cluster}>
+      <StatusBand cluster={cluster} isOverview={tab === 'overview'}>
         <nav
           aria-label={`Screens of ${cluster.name}`}
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"
@@ -69,7 +69,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
           ))}
         </nav>
       </StatusBand>
-      <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 py-4">
+      <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3 px-5 py-3">
         {sections.length > 1 && (
           <SubTabs
             label={`Sections of ${tabNames[tab][0]}`}

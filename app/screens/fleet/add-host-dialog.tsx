@@ -7,12 +7,12 @@ import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { AddedHost } from '../../actions/hosts/host-answer.tsx';
 import { LabelsField } from '../../actions/hosts/labels-field.tsx';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
-import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
-import { blankNetwork } from '../../actions/hosts/network-fields.tsx';
+import { blankLogin, blankNetwork, loginOf } from '../../actions/hosts/login-form.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { useForm } from '../../ui/use-form.ts';
 import { plural } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
@@ -23,8 +23,10 @@ export function AddHostDialog(props: {
   onCheck: (hostIds: string[]) => void;
 }) {
   const hosts = useHosts();
-  const [form, setForm] = useState(blankLogin);
-  const [labelsText, setLabelsText] = useState('');
+  const form = useForm({ ...blankLogin, labels: '' }, (values, reject) => {
+    const [login, labels] = [loginOf(values, reject), readLabels(values.labels)];
+    return login === null || typeof labels === 'string' ? null : { ...login, labels: changedLabels(undefined, labels) };
+  });
   const [isEditing, setEditing] = useState(true);
   /** The last attempt. It is in the fleet, whether it worked or not. */
   const [tried, setTried] = useState<HostView | null>(null);
@@ -41,18 +43,14 @@ export function AddHostDialog(props: {
     return added;
   };
   const cancel = useMutation({ mutationFn: takeBack, onSettled: props.onClose });
-  const [typed, labels] = [loginOf(form), readLabels(labelsText)];
-  const login =
-    typed === null || typeof labels === 'string' ? null : { ...typed, labels: changedLabels(undefined, labels) };
   const host = hosts.find(({ hostId }) => hostId === tried?.hostId) ?? tried;
   const failure = tried !== null && needsCorrection(tried) ? tried.reachability.failure : null;
-  const isKeyWrong = failure?.kind === 'keyFileUnreadable' && form.auth === 'key';
+  const isKeyWrong = failure?.kind === 'keyFileUnreadable' && form.values.auth === 'key';
   const free = freeHostIds(hosts);
   const another = () => {
     setTried(null);
-    setForm({ ...form, ...blankNetwork, name: '', address: '' });
     // The next host may be in another rack, and a wrong label is worse than none.
-    setLabelsText('');
+    form.set({ ...blankNetwork, name: '', address: '', labels: '' });
   };
   const isAdded = host?.reachability.state === 'reachable';
   const isEnough = free.length >= USUAL_HOSTS;
@@ -69,7 +67,7 @@ export function AddHostDialog(props: {
           ? { label: 'Import hosts…', look: 'ghost', onClick: props.onImport }
           : { label: `Keep ${tried.name} as it is`, look: 'ghost', onClick: props.onClose }
       }
-      order={login}
+      order={form.order}
       run={add}
       progress={<Busy>Connecting…</Busy>}
       isDone={(added) => !needsCorrection(added)}
@@ -93,12 +91,8 @@ export function AddHostDialog(props: {
     >
       {/* The field says it, unless there is another way than another file. */}
       <FailureNote failure={isKeyWrong && failure.remedies?.length === 1 ? null : failure} />
-      <LoginFields
-        form={form}
-        keyProblem={isKeyWrong ? failure.message : undefined}
-        onChange={(part) => setForm({ ...form, ...part })}
-      />
-      <LabelsField text={labelsText} onChange={setLabelsText} />
+      <LoginFields form={form} keyProblem={isKeyWrong ? failure.message : undefined} />
+      <LabelsField text={form.values.labels} onChange={(labels) => form.set({ labels })} />
     </ChangeDialog>
   );
 }

@@ -11,19 +11,25 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { Segmented } from '../../ui/segmented.tsx';
+import { useForm } from '../../ui/use-form.ts';
 import { formatDate } from '../../words/format.ts';
+
+const blank = {
+  way: 'import',
+  name: '',
+  files: [] as string[],
+  passphrase: '',
+  subject: '',
+  keyType: 'ec' as CaRequest['keyType'],
+};
 
 export function CasDialog({ onClose }: { onClose: () => void }) {
   const { data, error } = useQuery(calls.cas.list.queryOptions());
-  const [way, setWay] = useState<'import' | 'request'>('import');
-  const [name, setName] = useState('');
-  const [files, setFiles] = useState<string[]>([]);
-  const [passphrase, setPassphrase] = useState('');
-  const [subject, setSubject] = useState('');
-  const [keyType, setKeyType] = useState<CaRequest['keyType']>('ec');
+  const form = useForm(blank, ({ name }, reject) => reject('name', nameProblem(name)) ?? (name || null));
+  const { way, name, files, passphrase, subject, keyType } = form.values;
   const [removed, setRemoved] = useState<string | null>(null);
   const add = async () => {
-    setPassphrase('');
+    form.set({ passphrase: '' });
     if (way === 'import') await calls.cas.add.call({ name, files, passphrase: passphrase || null });
     else {
       const { request } = await calls.cas.request.call({ name, subject: subject.trim() || null, keyType });
@@ -37,7 +43,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
         key={removed}
         onClose={() => {
           setRemoved(null);
-          setFiles([]);
+          form.set({ files: [] });
         }}
         title={`Remove ${removed}`}
         description="Clusters that use this CA keep working, because each has its own copy of the CA."
@@ -56,7 +62,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
       verb={way === 'import' ? 'Import' : 'Save the request'}
       closeLabel="Close"
       mayRun={way === 'request' || files.length > 0}
-      order={name !== '' && nameProblem(name) === null ? name : null}
+      order={form.order}
       run={add}
       isDone={() => false}
     >
@@ -80,21 +86,11 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
         ))}
       </ul>
       <div className="flex items-end gap-3 border-t border-line pt-3">
-        <TextField
-          label="Name"
-          placeholder="corp-2027"
-          problem={nameProblem(name)}
-          value={name}
-          onChange={(event) => setName(event.target.value)}
-          className="flex-1"
-        />
+        <TextField label="Name" placeholder="corp-2027" {...form.field('name')} className="flex-1" />
         <Segmented
           label="How to add it"
           value={way}
-          onChange={(next) => {
-            if (next !== way) setFiles([]);
-            setWay(next);
-          }}
+          onChange={(next) => next !== way && form.set({ way: next, files: [] })}
           options={[
             { value: 'import', label: 'From files' },
             { value: 'request', label: 'From a request' },
@@ -107,14 +103,13 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
             multiple
             label="Files"
             hint="Select the CA's certificate, its chain up to the root, and its private key, in any order. Omit the key if you created the signing request here. The files can be PEM, DER, PKCS #7 or Vault's JSON."
-            onChange={setFiles}
+            onChange={form.choice('files').onChange}
           />
           <TextField
             label="Passphrase of the key, if it has one"
             type="password"
             hint="After the import, the private key is stored unencrypted on the computer where Synod runs."
-            value={passphrase}
-            onChange={(event) => setPassphrase(event.target.value)}
+            {...form.field('passphrase')}
           />
         </>
       ) : (
@@ -123,17 +118,15 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
             hint="For example, O=Example, CN=Orders CA. Send the saved certificate signing request (CSR) to your company's CA, and ask for an intermediate CA certificate. The private key is not part of the request: it is stored on the computer where Synod runs."
-            value={subject}
-            onChange={(event) => setSubject(event.target.value)}
+            {...form.field('subject')}
           />
           <SelectField
             label="Key"
-            value={keyType}
+            {...form.field('keyType')}
             options={[
               { value: 'ec', label: 'EC, P-256' },
               { value: 'rsa', label: 'RSA, 3072 bits' },
             ]}
-            onChange={(event) => setKeyType(event.target.value === 'rsa' ? 'rsa' : 'ec')}
           />
         </>
       )}

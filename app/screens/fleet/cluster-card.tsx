@@ -1,6 +1,6 @@
 import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
-import { type ClusterView, formatBallot, type NodeView } from '../../../electron/contract/model.ts';
+import { type ClusterView, type NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { changeWays } from '../../actions/outage/next-move.ts';
 import { WayButtons } from '../../actions/outage/way-buttons.tsx';
@@ -86,7 +86,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       <div className="mt-3 grid gap-x-8 gap-y-2 @3xl:grid-cols-[24rem_minmax(0,1fr)] @3xl:grid-rows-[auto_1fr]">
         <dl className="grid grid-cols-3 gap-3">
           <div>
-            <dt className="text-2xs text-faint">leader</dt>
+            <dt className="text-faint">leader</dt>
             <dd className="name mt-0.5 flex items-center gap-1.5 font-medium">
               {leading === undefined ? (
                 noLeader
@@ -99,18 +99,14 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
             </dd>
           </div>
           <div>
-            <dt className="text-2xs text-faint">ballot</dt>
-            <dd className="mt-0.5 font-mono">{leader === null ? noLeader : formatBallot(leader.ballot)}</dd>
-          </div>
-          <div>
-            <dt className="text-2xs text-faint">writes</dt>
+            <dt className="text-faint">writes</dt>
             <dd className="mt-0.5 font-medium">
               {writesPerSecond === null ? <Unknown /> : `${formatCount(writesPerSecond)} /s`}
             </dd>
           </div>
         </dl>
         <div className="@3xl:row-span-2">
-          <p className="hidden text-2xs text-faint @3xl:block">writes per second, last 5 minutes</p>
+          <p className="hidden text-faint @3xl:block">writes, last 5 minutes</p>
           <Sparkline
             values={rates}
             label={`Writes per second of ${cluster.name}, last 5 minutes`}

@@ -17,6 +17,11 @@ export function freeHostIds(hosts: readonly HostView[]): string[] {
   return hosts.filter((host) => isUsable(host) && host.nodeIds.length === 0).map(({ hostId }) => hostId);
 }
 
+/** Three or five of the hosts, if there are that many. A fourth or sixth voter tolerates no further failure. */
+export function defaultVoters(hostIds: readonly string[]): readonly string[] {
+  return hostIds.slice(0, hostIds.length < 5 ? USUAL_HOSTS : 5);
+}
+
 /** Selects hosts for a cluster or a check. Unreachable hosts are disabled. */
 export function HostChoice(props: {
   hosts: readonly HostView[];

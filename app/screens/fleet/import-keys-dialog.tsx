@@ -3,19 +3,21 @@ import { decodeText } from '../../../electron/contract/text-file.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { calls } from '../../state/calls.ts';
 import { TextField } from '../../ui/field.tsx';
+import { useForm } from '../../ui/use-form.ts';
 
 const MOST_BYTES = 100_000;
 
 /** Imports keys that another console exported. The passphrase is deleted from the form when it is sent. */
 export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
-  const [sealed, setSealed] = useState<string | null>(null);
+  const form = useForm({ sealed: '', passphrase: '' }, (values) =>
+    values.sealed && values.passphrase ? values : null,
+  );
   const [problem, setProblem] = useState<string | null>(null);
-  const [passphrase, setPassphrase] = useState('');
   const choose = async (file: File | undefined) => {
-    setSealed(null);
+    form.set({ sealed: '' });
     const isRight = file !== undefined && file.size > 0 && file.size <= MOST_BYTES;
     setProblem(file === undefined || isRight ? null : 'this file is not an exported CA key');
-    if (isRight) setSealed(decodeText(new Uint8Array(await file.arrayBuffer())));
+    if (isRight) form.set({ sealed: decodeText(new Uint8Array(await file.arrayBuffer())) });
   };
   return (
     <ChangeDialog
@@ -25,9 +27,9 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       description="Imports a cluster's CA key that another console exported. To manage the cluster here, also choose “Adopt a cluster from its hosts” in the Fleet page's menu, before or after the import."
       verb="Import"
       runsOnEnter
-      order={sealed === null || passphrase === '' ? null : { sealed, passphrase }}
+      order={form.order}
       run={(order) => {
-        setPassphrase('');
+        form.set({ passphrase: '' });
         return calls.clusters.importKeys.call(order);
       }}
       renderResult={(imported) => (
@@ -43,12 +45,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
         problem={problem}
         onChange={(event) => void choose(event.target.files?.[0])}
       />
-      <TextField
-        label="Passphrase"
-        type="password"
-        value={passphrase}
-        onChange={(event) => setPassphrase(event.target.value)}
-      />
+      <TextField label="Passphrase" type="password" {...form.field('passphrase')} />
     </ChangeDialog>
   );
 }

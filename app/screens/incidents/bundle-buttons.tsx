@@ -10,6 +10,7 @@ import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
+import { useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
 
 export function OpenBundleButton() {
@@ -34,9 +35,7 @@ export function OpenBundleButton() {
 
 export function ExportButton({ period, name }: { period: ClusterPeriod; name: string }) {
   const [open, setOpen] = useState(false);
-
-  const [keyNames, setKeyNames] = useState(false);
-  const [replaceAddresses, setReplaceAddresses] = useState(false);
+  const form = useForm({ keyNames: false, replaceAddresses: false });
   return (
     <>
       <Button needsEngine onClick={() => setOpen(true)}>
@@ -48,7 +47,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           title="Export a bundle"
           description={`Saves ${formatDuration(period.toUnixMs - period.fromUnixMs)} of diagnostic data for ${name}, starting at ${formatDateTime(period.fromUnixMs)}. You can open the file on any computer with Synod.`}
           verb="Save the bundle"
-          order={{ ...period, keyNames, replaceAddresses }}
+          order={{ ...period, ...form.values }}
           run={async (order) => {
             const { base64, missing } = await calls.bundles.export.call(order);
             const time = new Date(order.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
@@ -75,14 +74,12 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
           <CheckField
             label="Include key names"
             hint="Includes the names of database keys that operators changed through Synod, and the key prefixes that clients used."
-            checked={keyNames}
-            onChange={setKeyNames}
+            {...form.check('keyNames')}
           />
           <CheckField
             label="Replace addresses"
             hint="Addresses and names of machines become address-1, address-2, …"
-            checked={replaceAddresses}
-            onChange={setReplaceAddresses}
+            {...form.check('replaceAddresses')}
           />
         </ChangeDialog>
       )}

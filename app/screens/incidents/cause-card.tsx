@@ -11,14 +11,14 @@ import { Card } from '../../ui/card.tsx';
 import { Fold } from '../../ui/fold.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
-import { plural } from '../../words/format.ts';
+import { formatZone, plural } from '../../words/format.ts';
 import { useSelection } from './address.ts';
 
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
 export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
   return (
-    <Card title="Cause" aside={isOfBundle && 'times in this section are in UTC'} testId="cause">
+    <Card title="Cause" aside={isOfBundle ? 'UTC' : formatZone(explanation.fromUnixMs)} testId="cause">
       <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
     </Card>
   );
@@ -53,43 +53,34 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
         <NextStep key={one.nextStep} finding={one} clusterId={clusterId} />
       ))}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
-      <div className="flex flex-wrap gap-x-3 *:has-aria-expanded:basis-full">
-        {reasons.length > 0 && notKnown.length > 0 && (
-          <Fold title={`Not known (${notKnown.length})`}>
-            <NotKnown texts={notKnown} />
-          </Fold>
-        )}
-        {causes.length > 0 && (
-          <Fold title={`Evidence (${causes.length})`}>
-            {causes.map((cause) => (
-              <div key={cause.text} className="mb-2">
-                <p className="text-dim">
-                  <b className="font-medium text-text">{cause.title}:</b> {cause.text}
-                  {cause.explains === false &&
-                    (main || !todo.includes(cause)) &&
-                    (cause.isConsequence
-                      ? ' (caused by the injected fault)'
-                      : ' (occurred in this period, but was not the cause)')}
-                </p>
-                <EvidenceLinks evidence={cause.evidence} />
-                {advised.has(cause) && <NextStep finding={cause} clusterId={clusterId} />}
+      {causes.length + ruledOut.length > 0 && (
+        <Fold title={`Evidence${reasons.length > 0 && notKnown.length > 0 ? ` (${notKnown.length} not known)` : ''}`}>
+          {causes.map((cause) => (
+            <div key={cause.text} className="mb-2">
+              <p className="text-dim">
+                <b className="font-medium text-text">{cause.title}:</b> {cause.text}
+                {cause.explains === false &&
+                  (main || !todo.includes(cause)) &&
+                  (cause.isConsequence
+                    ? ' (caused by the injected fault)'
+                    : ' (occurred in this period, but was not the cause)')}
+              </p>
+              <EvidenceLinks evidence={cause.evidence} />
+              {advised.has(cause) && <NextStep finding={cause} clusterId={clusterId} />}
+            </div>
+          ))}
+          {reasons.length > 0 && <NotKnown texts={notKnown} />}
+          {ruledOut.length > 0 && <h3 className="mt-2 font-semibold">Ruled out</h3>}
+          <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
+            {ruledOut.map(({ cause, title, text }) => (
+              <div key={cause} className="contents">
+                <dt>{title}</dt>
+                <dd className="text-dim">{text}</dd>
               </div>
             ))}
-          </Fold>
-        )}
-        {ruledOut.length > 0 && (
-          <Fold title={`Ruled out (${ruledOut.length})`}>
-            <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
-              {ruledOut.map(({ cause, title, text }) => (
-                <div key={cause} className="contents">
-                  <dt>{title}</dt>
-                  <dd className="text-dim">{text}</dd>
-                </div>
-              ))}
-            </dl>
-          </Fold>
-        )}
-      </div>
+          </dl>
+        </Fold>
+      )}
     </div>
   );
 }

@@ -12,11 +12,11 @@ import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
 import { useIsNear } from '../../ui/use-is-near.ts';
-import { formatClock, formatDay } from '../../words/format.ts';
+import { formatZone, formatClock, formatDay } from '../../words/format.ts';
 import { addressOfPeriod } from './address.ts';
 
 const columns = [
-  ['when', 'w-44 pl-3.5'],
+  ['when', 'w-56 pl-3.5'],
   ['duration', 'w-32'],
   'incident',
   ['effect on clients', 'w-[22%]'],
@@ -38,9 +38,7 @@ export function IncidentTable(props: TableProps) {
   return (
     <section aria-label="Incidents" className="surface overflow-hidden" data-testid="incident-list">
       {props.incidents.length === 0 ? (
-        <p className="px-3.5 py-3 text-dim">
-          No known incidents. An incident opens when a problem has lasted a few seconds.
-        </p>
+        <p className="px-3.5 py-3 text-dim">No known incidents.</p>
       ) : (
         <table className="w-full table-fixed border-collapse text-left">
           <TableHead columns={columns} />
@@ -77,7 +75,7 @@ function Row(props: TableProps & { incident: Incident }) {
     >
       <td className="flex items-center gap-2 pl-3.5 whitespace-nowrap tabular-nums">
         <HealthIcon level={level} />
-        {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)}
+        {formatDay(beganAtUnixMs)} {formatClock(beganAtUnixMs)} {formatZone(beganAtUnixMs)}
       </td>
       <td className={cn(isOpen && 'font-semibold')}>{length}</td>
       <th scope="row" className="font-medium [overflow-wrap:anywhere]">

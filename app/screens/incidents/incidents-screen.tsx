@@ -5,7 +5,7 @@ import { useEffect } from 'react';
 import { type ClusterPeriod, concerns, type Incident } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { fleet, useCluster } from '../../live/fleet.ts';
-import { incidents } from '../../live/incidents/incidents.ts';
+import { markIncidentsRead, unreadIn, incidents } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { linkToChanges } from '../../route/data-places.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
@@ -39,7 +39,8 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   const period = useFixedPeriod(cluster?.value ?? null);
   const explained = useExplainedPeriod();
   const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const heading = cluster ? `Incidents of ${cluster.label}` : 'Incidents';
+  const isOfFleet = props.clusterId === undefined;
+  const heading = cluster && !isOfFleet ? `Incidents of ${cluster.label}` : 'Incidents';
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-2.5 px-5 pt-3">
       <header className="flex flex-wrap items-center gap-3">
@@ -58,9 +59,9 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         {clusters.length > (cluster ? 1 : 0) && (
           <Segmented
             label="Cluster"
-            value={cluster?.value ?? ''}
-            options={clusters}
-            onChange={(clusterId) => goTo({ screen: 'incidents', clusterId })}
+            value={props.clusterId ?? ''}
+            options={period ? clusters : [{ value: '', label: 'All' }, ...clusters]}
+            onChange={(clusterId) => goTo({ screen: 'incidents', ...(clusterId !== '' && { clusterId }) })}
           />
         )}
         <div className="ml-auto flex items-center gap-2">
@@ -78,12 +79,8 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           diagnostic bundle from another console, drop the file on this window.
         </p>
       )}
-      {cluster &&
-        (period ? (
-          <Inquiry key={period.clusterId} period={period} name={cluster.label} zone={zone} />
-        ) : (
-          <Table clusterId={cluster.value} />
-        ))}
+      {cluster && period && <Inquiry key={period.clusterId} period={period} name={cluster.label} zone={zone} />}
+      {!period && (cluster || isOfFleet) && <Table clusterId={props.clusterId} />}
     </div>
   );
 }
@@ -97,12 +94,20 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
   );
 }
 
-function Table({ clusterId }: { clusterId: string }) {
-  const { nodes = [] } = useCluster(clusterId) ?? {};
+/** Without a cluster, it lists the incidents of all clusters and hosts. */
+function Table({ clusterId }: { clusterId: string | undefined }) {
+  const { nodes = [] } = useCluster(clusterId ?? '') ?? {};
+  const all = useStore(incidents);
+  const listed = all.filter((one) => clusterId === undefined || concerns(one, clusterId, nodes));
+  // Incidents can only be marked all at once.
+  const unread = unreadIn(listed) === unreadIn(all) ? unreadIn(all) : 0;
+  useEffect(() => {
+    if (unread > 0 && !document.hidden) markIncidentsRead();
+  }, [unread]);
   return (
     <>
       <UnsearchedPeriods clusterId={clusterId} />
-      <IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} />
+      <IncidentTable incidents={listed} bundle={null} />
     </>
   );
 }

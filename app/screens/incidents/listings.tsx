@@ -85,9 +85,11 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
               onChange={(event) => setText(event.target.value)}
               className="h-7 w-80 rounded-md border border-edge bg-bg px-2 text-xs placeholder:text-faint"
             />
-            <Button needsEngine type="submit" size="sm" disabled={text.trim() === ''}>
-              Add note
-            </Button>
+            {text.trim() !== '' && (
+              <Button needsEngine type="submit" size="sm">
+                Add note
+              </Button>
+            )}
           </form>
         )}
       </div>

@@ -11,7 +11,7 @@ import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
 import { Table } from '../../ui/table.tsx';
-import { formatClock, formatDay } from '../../words/format.ts';
+import { formatZone, formatClock, formatDay } from '../../words/format.ts';
 import { holdMoment } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
 import { ChangesCard } from './changes-card.tsx';
@@ -46,7 +46,7 @@ export function PostMortem(props: {
           {incident && (
             <KeyFigure
               term="Duration"
-              note={`from ${formatDay(incident.beganAtUnixMs)} ${formatClock(incident.beganAtUnixMs)}`}
+              note={`from ${formatClock(incident.beganAtUnixMs)} ${formatZone(incident.beganAtUnixMs)}`}
             >
               {duration}
             </KeyFigure>
@@ -64,7 +64,7 @@ export function PostMortem(props: {
       </div>
       {changes && <ChangesCard changes={changes} />}
       {clients.length > 0 && (
-        <Card title="Clients" aside="requests over the whole period" testId="client-experience">
+        <Card title="Clients" aside="whole period" testId="client-experience">
           <Table
             rows={clients}
             columns={{ Client: ({ client }) => client, ...experienceColumns }}
@@ -82,7 +82,7 @@ const dots = { cause: 'bg-fault', effect: 'bg-bad', event: 'bg-edge', recovery: 
 /** A click on a line selects its moment in the charts. */
 function Timeline({ lines }: { lines: Report['timeline'] }) {
   if (lines[0] === undefined) return null;
-  const days = new Set(lines.map(({ atUnixMs }) => formatDay(atUnixMs)));
+  const days = new Set(lines.map(({ atUnixMs }) => `${formatDay(atUnixMs)} (${formatZone(atUnixMs)})`));
   return (
     <Card title="Timeline" aside={[...days].join(' to ')} testId="timeline">
       <ol className="-mx-1.5">

@@ -26,10 +26,7 @@ import { formatDateTime } from '../../words/format.ts';
 export function SettingsScreen() {
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
-      <header>
-        <h1 className="text-xl font-semibold">Settings</h1>
-        <p className="text-dim">These settings apply only to this console and do not affect clusters.</p>
-      </header>
+      <h1 className="text-xl font-semibold">Preferences</h1>
       <Card title="Appearance">
         <Setting name="Theme">
           <Choice label="Theme" preference={theme} names={{ system: 'System', light: 'Light', dark: 'Dark' }} />
@@ -90,7 +87,7 @@ function ThisConsole() {
       <Setting name="Started as" hint={last === null ? undefined : `Since ${formatDateTime(last.startedAtUnixMs)}.`}>
         {said(last?.startedAs)}
       </Setting>
-      <Setting name="Licences" hint="The licences of Synod and its bundled software and fonts.">
+      <Setting name="Licences">
         <a className="text-accent underline" href={formatRoute({ screen: 'about' })}>
           About Synod
         </a>

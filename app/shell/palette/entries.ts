@@ -5,7 +5,15 @@ import type { ClusterView, HostView } from '../../../electron/contract/model.ts'
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { visit, ask } from '../../actions/requests.ts';
 import { type Destination, destinations, opensDialog } from '../../route/destinations.ts';
-import { type ClusterTab, clusterTabs, formatRoute, type HostTab, type Route, tabNames } from '../../route/route.ts';
+import {
+  pageName,
+  type ClusterTab,
+  clusterTabs,
+  formatRoute,
+  type HostTab,
+  type Route,
+  tabNames,
+} from '../../route/route.ts';
 import { goTo } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { openedRunbook } from '../../ui/runbook-link.tsx';
@@ -58,12 +66,7 @@ export function entriesOf(
       clusterTabs
         .slice(1)
         .map((tab) =>
-          go(
-            { screen: 'cluster', clusterId, tab },
-            `${tabNames[tab].at(tab === 'settings' || tab === 'nodes' ? 0 : -1)} of ${name}`,
-            tabNames[tab][0],
-            tabAliases[tab],
-          ),
+          go({ screen: 'cluster', clusterId, tab }, `${pageName(tab)} of ${name}`, tabNames[tab][0], tabAliases[tab]),
         ),
     ),
     ...clusters.flatMap((cluster) => ofCluster(cluster, offersOf(cluster.clusterId))),

@@ -35,7 +35,7 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'history.faults': 'shades the charts',
   'history.marks': 'labels the charts; the command line has the audit',
   'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
-  'incidents.markRead': 'the bell',
+  'incidents.markRead': 'the count of unread incidents',
   'incidents.takeNews': 'desktop notifications',
   'kv.activity': 'the chart above the list of changes',
   'lab.load': "the trial's light load; the command line has `demo`",

@@ -74,7 +74,7 @@ try {
   await tab(/^Overview/).click();
   await page.getByTestId('node-condition-node-1').getByText('minority').waitFor();
   await picture(page, 'partition');
-  for (const name of ['Audit', 'Settings']) {
+  for (const name of ['Audit', 'Preferences']) {
     await tab(new RegExp(`^${name}`)).click();
     await picture(page, name.toLowerCase());
   }

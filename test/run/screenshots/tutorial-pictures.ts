@@ -31,9 +31,7 @@ try {
     page.screenshot({ path: join(root, `docs/screenshots/${name}.png`), animations: 'disabled' });
   const dialog = page.getByRole('dialog');
 
-  await page.getByRole('button', { name: 'Check hosts' }).click();
-  for (const box of await dialog.getByRole('checkbox').all()) await box.check();
-  await dialog.getByRole('button', { name: /^Check/ }).click();
+  await page.getByRole('button', { name: 'Check 3 hosts' }).click();
   await dialog.getByTestId('check-verdict').waitFor();
   await picture('tutorial-check');
   await page.keyboard.press('Escape');

@@ -47,7 +47,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     running = await startFromCheckout(desk, checkout);
     const { app, page } = running;
-    await page.getByRole('link', { name: 'Settings' }).click(PATIENCE);
+    await page.getByRole('link', { name: 'Preferences' }).click(PATIENCE);
     await page.getByText('synod --json serve').waitFor(PATIENCE);
     serve.kill();
     await page.getByText('the desktop application').first().waitFor(PATIENCE);
@@ -73,6 +73,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     const asked = await answerDialogs(running.app, ['Try again']);
     await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/does not respond/)]);
     serve.kill('SIGCONT');
+    await running.page.getByRole('link', { name: 'Fleet' }).click(PATIENCE);
     await running.page.getByTestId('try-it').waitFor(PATIENCE);
     serve.kill();
     await once(serve, 'exit');
@@ -88,8 +89,9 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     await page.getByTestId('cluster-card').waitFor(PATIENCE);
     await quit();
     await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/is still running/)]);
-    await cluster.at('finished-operations').click({ timeout: 90_000 });
-    await expect.poll(() => cluster.at('operation-tray').innerText(), { timeout: 90_000 }).toMatch(/succeeded/);
+    await cluster.goTo('Audit');
+    await expect.poll(() => cluster.at('operation-tray').innerText(), { timeout: 90_000 }).toBe('');
+    await expect.poll(() => cluster.at('audit-table').innerText(), PATIENCE).toMatch(/succeeded/);
     await quit();
     await expect.poll(() => asked.jsonValue(), PATIENCE).toHaveLength(2);
     const closed = app.waitForEvent('close', { timeout: 60_000 });

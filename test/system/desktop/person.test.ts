@@ -62,7 +62,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await expect.poll(zoom, PATIENCE).toBeGreaterThan(1);
     press('ctrl+0');
     await expect.poll(zoom, PATIENCE).toBe(1);
-    await page.getByRole('link', { name: 'Settings' }).first().click();
+    await page.getByRole('link', { name: 'Preferences' }).first().click();
     press('alt+Left');
     await expect.poll(() => page.url(), PATIENCE).not.toContain('settings');
   });
@@ -87,7 +87,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
       };
       return roles;
     });
-    await page.getByRole('button', { name: 'Add a host' }).click();
+    await page.getByRole('button', { name: 'Add host' }).click();
     await page.getByRole('textbox').first().click({ button: 'right' });
     await expect.poll(() => offered.jsonValue(), PATIENCE).toContain('paste');
     await page.keyboard.press('Escape');
@@ -125,10 +125,10 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await new Promise((resolve) => again.once('exit', resolve));
     await expect.poll(isMinimized, PATIENCE).toBe(false);
     await expect.poll(() => page.url(), PATIENCE).toBe('synod://console/#/settings');
-    await page.getByRole('heading', { name: 'Settings' }).waitFor(PATIENCE);
+    await page.getByRole('heading', { name: 'Preferences' }).waitFor(PATIENCE);
   });
 
-  it('loads the page again when its process was ended', async () => {
+  it('loads the page again when its process was ended, and reopens where it was closed', async () => {
     const pidOfPage = () =>
       running.app.evaluate(({ webContents }) => webContents.getAllWebContents()[0]?.getOSProcessId() ?? 0);
     const before = await pidOfPage();
@@ -139,7 +139,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await running.app.close();
     running = await startFromCheckout(desk, checkout);
     ({ page } = running);
-    await page.getByTestId('try-it').waitFor(PATIENCE);
+    await page.getByRole('heading', { name: 'Preferences' }).waitFor(PATIENCE);
   });
 
   it('opens a window of its own for another state folder', async () => {

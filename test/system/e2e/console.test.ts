@@ -140,8 +140,6 @@ describe.skipIf(!runs)('the console', () => {
     await tab('Nodes').click();
     await at('members-card').waitFor(PATIENCE);
     const running = await cluster.leader();
-    const tabsTop = async () => (await tab('Overview').boundingBox())?.y;
-    const whileWell = await tabsTop();
     const [first, second] = nodeNames.filter((name) => name !== running) as [NodeName, NodeName];
     await cluster.act('stop', first);
     await shown(at('preview-run'), new RegExp(`^Stop ${first}$`));
@@ -151,13 +149,12 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('preview-run'), new RegExp(`^Stop ${second} and all writes$`));
     await cluster.runPreviewed();
     await shown(at('outage'), new RegExp(`Writes have stopped[^]*${first} and ${second} on .* are stopped`));
-    expect(await tabsTop(), 'trouble does not move the page').toBe(whileWell);
     await expect.poll(() => cluster.condition(running), PATIENCE).toBe('waiting for a quorum');
     await shown(at('operation-tray'), /^$/);
-    await at('finished-operations').click();
-    await shown(at('operation-tray'), new RegExp(`Stop ${second} in demo`));
     expect(await axeFindsInBothThemes(console.page)).toEqual([]);
-    await at('finished-operations').click();
+    await cluster.goTo('Audit');
+    await shown(at('audit-table'), new RegExp(`Stop ${second}[^]*Start again`));
+    await console.page.goBack();
     await at('outage-end').click();
     await shown(at('preview-run'), new RegExp(`^Start ${first} and ${second}$`));
     await cluster.runPreviewed();

@@ -47,7 +47,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
     it('takes the correction of a key path in the form where it was typed', async () => {
       const { page } = here;
       const { address, port, user } = consoles.addressOf(0, 'db-1');
-      await here.button('Add a host').click();
+      await here.button('Add host').click();
       for (const [label, text] of Object.entries({ Name: 'db-1', Address: address, Port: String(port), User: user }))
         await page.getByLabel(label, { exact: true }).fill(text);
       await page.getByLabel('Log in with').selectOption('key');

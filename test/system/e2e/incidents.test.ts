@@ -139,7 +139,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const early = await ConsoleInBrowser.open(browser, under!);
     onTestFinished(() => early.close());
     const { page } = early;
-    await page.getByRole('link', { name: 'Incidents', exact: true }).click();
+    await page.getByRole('link', { name: /^Incidents( \d+ unread)?$/ }).click();
     const row = early.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
     await row.waitFor();
     await page.evaluate(`new MutationObserver((_, observer) => {
@@ -157,7 +157,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     page.setDefaultTimeout(PATIENCE.timeout);
     const link = (name: string | RegExp) => page.getByRole('link', { name, exact: true });
     const setting = (name: string) => new URLSearchParams(page.url().split('?')[1]).get(name);
-    await link('Incidents').click();
+    await link(/^Incidents( \d+ unread)?$/).click();
     const row = screen.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
     await row.waitFor();
     const [when = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
@@ -201,7 +201,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
     for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);
-    await link('Incidents').click();
+    await link(/^Incidents( \d+ unread)?$/).click();
     await screen.button(/^Logs$/).click();
     await screen.shown(screen.at('journal-lines'), /node-\d/);
     expect(['from', 'to', 'at'].map(setting)).toEqual([from, to, at]);

@@ -41,7 +41,6 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
     .getByRole('link', { name: /orders/ })
     .first()
     .click();
-  await shown.at('tips').click();
   await shown.button('New CA…').click();
   await shown.shown(dialog, /clients keep working with their existing certificates/);
   expect(await shown.at('work-run').isDisabled()).toBe(true);

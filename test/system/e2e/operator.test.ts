@@ -137,7 +137,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
   it('finds who deleted that key, undoes it, and takes the undo back', async () => {
     const newest = here.at('changes').getByRole('row').nth(1);
     await here.page.getByText('Changes', { exact: true }).click();
-    await here.shown(newest, /\d\d:\d\d:\d\d\s+deleted\s+config\/limits\s+\S+ in a console at/);
+    await here.shown(newest, /\d\d:\d\d:\d\d \S+\s+deleted\s+config\/limits\s+\S+ in a console at/);
     expect(await here.axeFinds()).toEqual([]);
     await newest.getByRole('button').click();
     await here.shown(here.dialog, /1 to restore[^]*\+ theirs/);

@@ -145,33 +145,34 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
 
   it('has a key for each screen, and lists them', async () => {
     await press('?');
-    await shown(page.getByRole('dialog'), /j\s+Nodes › Logs/);
+    await shown(page.getByRole('dialog'), /c\s+Charts; again: Clients/);
     await press('n');
     await closePopup();
     await isAt('#/host/h-host0002/overview');
-    const places = { a: '#/audit', s: '#/settings', f: '#/fleet' };
+    const places = { a: '#/audit', p: '#/settings', f: '#/fleet' };
     for (const [key, hash] of Object.entries(places)) {
       await press('g', key);
       await isAt(hash);
     }
     await press('1');
     await isAt(`${cluster}/overview`);
-    const tabs = {
-      w: 'clients',
-      n: 'nodes',
-      m: 'charts',
-      e: 'alerts',
-      l: 'log',
-      j: 'journal',
-      d: 'data',
-      x: 'faults',
-      r: 'drills',
-      u: 'access',
-      c: 'settings',
-      b: 'backups',
-      o: 'overview',
-    };
-    for (const [key, tab] of Object.entries(tabs)) {
+    const tabs = [
+      'charts',
+      'clients',
+      'nodes',
+      'log',
+      'journal',
+      'data',
+      'drills',
+      'faults',
+      'alerts',
+      'access',
+      'settings',
+      'backups',
+      'overview',
+    ];
+    for (const [at, tab] of tabs.entries()) {
+      const key = 'ccnplddfaasbo'.charAt(at);
       await press(key);
       await isAt(`${cluster}/${tab}`);
       await shown(page.locator('main'), /orders-eu/);
@@ -193,7 +194,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
       await press('Enter');
       await isAt(`#/host/h-host0001/${tab === 'Logs' ? 'journal' : tab.toLowerCase()}`);
     }
-    await tabTo(link('Settings'));
+    await tabTo(link('Preferences'));
     await press('Enter');
     await tabTo(link('About Synod'));
     await press('Enter');
@@ -307,7 +308,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
     await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(3);
     expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
-    await page.getByRole('button', { name: 'Partition' }).click();
+    await page.getByRole('button', { name: 'More actions for orders-eu' }).click();
     await page.getByRole('menuitem', { name: 'Isolate node-4' }).click();
     await shown(page.getByRole('dialog'), /Isolate node-4/);
     await closePopup();
@@ -320,11 +321,11 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     };
     /** The engine says that it was started an hour ago. */
     const hoursSinceStart = async () => {
-      const since = /Since (\S+ \S+)\./.exec(await page.getByTestId('about').innerText())?.[1];
+      const since = /Since (\S+ \S+) (UTC|\+09:00)\./.exec(await page.getByTestId('about').innerText())?.[1];
       return Math.round((Date.now() - Date.parse(`${since}Z`)) / 3_600_000);
     };
     const background = () => page.evaluate('getComputedStyle(document.body).backgroundColor');
-    await press('g', 's');
+    await press('g', 'p');
     await expect.poll(hoursSinceStart, PATIENCE).toBe(1 - 9);
     const dark = await background();
     await choose('Light');
@@ -337,19 +338,19 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
   });
 
   it('calls for an incident, and still knows after a reload since when it goes on and that it was seen', async () => {
-    const bell = page.getByTestId('incident-bell');
-    const list = page.getByTestId('incidents');
-    await expect.poll(() => bell.getAttribute('aria-label'), PATIENCE).toMatch(/[1-9] active, [1-9] unread/);
-    expect(await page.title()).toMatch(/^\([1-9]\) Settings/);
-    await tabTo(bell);
+    const entry = page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: /^Incidents/ });
+    const list = page.getByTestId('incident-list');
+    await shown(entry, /[1-9] unread/);
+    expect(await page.title()).toMatch(/^\([1-9]\) Preferences/);
+    await tabTo(entry);
     await press('Enter');
-    await shown(list, /orders-eu has no quorum\s+Fewer than 3 of 5 nodes are working together/);
-    const began = /\d\d:\d\d:\d\d/.exec(await list.innerText())?.[0];
-    await closePopup();
-    await page.reload();
-    await expect.poll(() => bell.getAttribute('aria-label'), PATIENCE).toMatch(/[1-9] active, 0 unread/);
-    await bell.click();
-    expect(await list.innerText()).toContain(`${began} · for`);
+    await shown(list, /orders-eu has no quorum/);
+    const began = /\d\d:\d\d:\d\d UTC/.exec(await list.innerText())?.[0];
+    await shown(entry, /^Incidents\s*$/);
+    // An address without a screen reopens the last one.
+    await page.goto(engine.url);
+    await shown(list, new RegExp(`${began}\\s+open for`));
+    await shown(entry, /^Incidents\s*$/);
     await list.getByRole('link', { name: /has no quorum/ }).click();
     await expect.poll(() => new URL(page.url()).hash, PATIENCE).toMatch(/^#\/incidents\/c-orders01\?from=/);
   });
@@ -358,7 +359,6 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     const openings = {
       palette: () => press('Control+k'),
       keys: () => press('?'),
-      incidents: () => page.getByTestId('incident-bell').click(),
       menu: () => page.getByRole('button', { name: 'More actions for orders-eu' }).click(),
     };
     await press('1');

@@ -10,7 +10,7 @@ export function FaultCountdown({ cluster }: { cluster: ClusterView }) {
   const [first, second] = holding;
   if (first === undefined) return null;
   return (
-    <p data-testid="fault-banner" className="flex items-center gap-1.5 whitespace-nowrap text-fault">
+    <p data-testid="fault-banner" className="ml-auto flex items-center gap-1.5 whitespace-nowrap text-fault">
       <Zap aria-hidden className="size-3.5" />
       <span className="inline-block first-letter:uppercase">
         {second === undefined ? `${faultName(first.kind)} expires` : `${holding.length} faults expire`} in

@@ -1,12 +1,13 @@
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, vi } from 'vitest';
+import { type Incident } from '../../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { incidents } from '../../../live/incidents/incidents.ts';
 import { calls } from '../../../state/calls.ts';
-import { LastIncident } from './incident-links.tsx';
+import { LastIncident, OpenIncident } from './incident-links.tsx';
 
-vi.mock('../../../state/clock.ts', () => ({ useAtNow: () => '' }));
-vi.mock('../../../state/store.ts', async (original) => ({ ...(await original<object>()), useStore: () => [] }));
+vi.mock('../../../state/clock.ts', () => ({ useAtNow: (read: (now: number) => unknown) => read(9000) }));
 
 it('mentions the unsearched periods of a cluster without incidents', () => {
   const client = new QueryClient();
@@ -20,5 +21,17 @@ it('mentions the unsearched periods of a cluster without incidents', () => {
       </QueryClientProvider>,
     );
   expect(shown('c-00000001')).toContain('not been searched');
-  expect(shown('c-00000002')).toContain('No known incidents.');
+  expect(shown('c-00000002')).toBe('');
+});
+
+it('links to the incident that the headline describes, and to no other open one', () => {
+  const open = { clusterId: 'c-00000003', kind: 'nodeDown', beganAtUnixMs: 0, endedAtUnixMs: null };
+  incidents.set([
+    { ...open, incidentId: 2, key: 'alarm/n-2' },
+    { ...open, incidentId: 1, key: 'noMargin/c-00000003', symptoms: [{ ...open, key: 'nodeDown/n-1' }] },
+  ] as Incident[]);
+  const shown = (key: string) =>
+    renderToStaticMarkup(<OpenIncident cluster={{ clusterId: open.clusterId, symptomKeys: [key] } as ClusterView} />);
+  expect(shown('nodeDown/n-1')).toContain('incident=1');
+  expect(shown('nodeDown/n-3')).toContain('Explain the last minutes');
 });

@@ -1,6 +1,6 @@
 /**
- * The head of a cluster's screen: how it is, why, and what to do. It stays in sight, and has the same three lines
- * whether the cluster is well or not, so that trouble does not move the page.
+ * The head of a cluster's screen: how it is, why, and what to do. It stays in sight. While all is well, it is one
+ * line above the tabs.
  */
 import type { ReactNode } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
@@ -17,7 +17,7 @@ import { HealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { hasNoMargin } from '../../../words/margin.ts';
-import { ClusterMenu, FailoverMenu, PartitionMenu } from './action-menus.tsx';
+import { ClusterMenu } from './action-menus.tsx';
 import { FaultCountdown } from './fault-countdown.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
 import { StatusDetails } from './status-details.tsx';
@@ -26,7 +26,15 @@ const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwas
 const NO_MOVE: NextMove = { cause: null, nextStep: null, ways: [], runbook: undefined };
 
 /** `children`: the tabs. */
-export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
+export function StatusBand({
+  cluster,
+  isOverview,
+  children,
+}: {
+  cluster: ClusterView;
+  isOverview: boolean;
+  children: ReactNode;
+}) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
   const move = useEngineReached() ? nextMoveOf(cluster) : NO_MOVE;
@@ -42,12 +50,15 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
   const { cause, nextStep, ways, runbook } = move;
+  // The first point of a healthy cluster only counts its nodes.
+  const problem = cause ?? (level === 'ok' ? (health.points?.slice(1).join(' ') ?? '') : health.detail);
   return (
     <header
+      ref={publishHeight}
       data-status={level}
       data-testid={outage === null ? 'status' : 'outage'}
       className={cn(
-        'name sticky top-0 z-30 grid h-(--status-height) grid-cols-[minmax(0,1fr)] grid-rows-[32px_24px_32px_1fr] border-b px-5 pt-2.5',
+        'name sticky top-0 z-30 grid grid-cols-[minmax(0,1fr)] gap-1 border-b px-5 pt-2 [overflow-wrap:anywhere]',
         washes[wash],
       )}
     >
@@ -57,10 +68,10 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         <b
           role={outage === null ? undefined : 'alert'}
           className={cn(
-            'truncate text-lg min-[1400px]:text-xl',
+            'text-lg/5',
             wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-semibold',
           )}
-          title={health.headline}
+          title={health.detail}
           data-testid="health-headline"
         >
           {health.headline}
@@ -70,51 +81,53 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
             <Since at={outage.sinceUnixMs} />
           </span>
         )}
-        <div className="ml-auto flex shrink-0 gap-2">
-          <FailoverMenu cluster={cluster} />
-          <PartitionMenu cluster={cluster} />
+        <div className="ml-auto flex shrink-0 items-center gap-4">
+          {level === 'ok' && isOverview && <LastIncident cluster={cluster} />}
           <ClusterMenu cluster={cluster} />
         </div>
       </div>
-      <div className="flex items-center gap-3">
-        <p
-          data-testid="status-cause"
-          title={cause ?? health.detail}
-          className={cn('truncate', cause === null ? 'text-dim' : 'text-base')}
-        >
-          <Prose text={cause ?? health.detail} />
-        </p>
-        {cause !== null && hasNoMargin(cluster.quorum) && (
-          <p className="shrink-0 text-base font-semibold text-warn">One more node failure will stop writes.</p>
-        )}
-        {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
-        {(level !== 'ok' || (health.points?.length ?? 0) > 1) && <StatusDetails cluster={cluster} />}
-      </div>
-      <div className="flex items-center gap-2">
-        {nextStep === null ? (
-          ways.length === 0 &&
-          (cluster.unfinished.length > 0 ? <Unfinished cluster={cluster} /> : <LastIncident cluster={cluster} />)
-        ) : (
-          <p className="mr-1 truncate text-base" title={nextStep}>
-            <Prose text={nextStep} />
+      {problem !== '' && (
+        <div className="flex items-baseline gap-4">
+          <p className="mr-auto max-h-[20vh] overflow-y-auto">
+            <span data-testid="status-cause">
+              <Prose text={problem} />
+            </span>
+            {cause !== null && hasNoMargin(cluster.quorum) && (
+              <b className="font-semibold text-warn"> One more node failure will stop writes.</b>
+            )}
           </p>
-        )}
+          {level !== 'ok' && <OpenIncident cluster={cluster} />}
+          {runbook !== undefined && <RunbookLink runbook={runbook} className="shrink-0" isShort />}
+          <StatusDetails cluster={cluster} />
+        </div>
+      )}
+      <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
+        {nextStep !== null && <Prose className="mr-1" text={nextStep} />}
+        {nextStep === null && ways.length === 0 && cluster.unfinished.length > 0 && <Unfinished cluster={cluster} />}
         {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
         <WayButtons ways={ways} />
-        <div className="ml-auto flex shrink-0 items-center gap-4 pl-2">
-          <FaultCountdown cluster={cluster} />
-          {nextStep !== null && level !== 'ok' && <OpenIncident cluster={cluster} />}
-          {runbook !== undefined && <RunbookLink runbook={runbook} isShort />}
-        </div>
+        {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
+        <FaultCountdown cluster={cluster} />
       </div>
       {children}
     </header>
   );
 }
 
+/** Other things stick, and the focus scrolls, below the header. */
+function publishHeight(header: HTMLElement): () => void {
+  const style = header.closest('main')?.style;
+  const observer = new ResizeObserver(() => style?.setProperty('--status-height', `${header.offsetHeight}px`));
+  observer.observe(header);
+  return () => {
+    observer.disconnect();
+    style?.removeProperty('--status-height');
+  };
+}
+
 function Unfinished({ cluster: { clusterId, unfinished } }: { cluster: ClusterView }) {
   return (
-    <p className="truncate text-dim" title={unfinished.join(' ')}>
+    <p className="text-dim">
       <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>
         A cluster change is unfinished.
       </a>{' '}

@@ -8,9 +8,11 @@ import { CertificateFilesField } from '../../../actions/cas/certificate-files-fi
 import { folderProblem, nameProblem, portProblem } from '../../../actions/field-problems.ts';
 import { NodePortFields } from '../../../actions/port-field.tsx';
 import { settingsChangeOf, SettingsFields, type TypedSettings } from '../../../actions/settings-fields.tsx';
+import { CheckField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
+import { type Reject, useForm } from '../../../ui/use-form.ts';
 import { HostChoice } from '../host-choice.tsx';
 
 const places = {
@@ -20,25 +22,17 @@ const places = {
 };
 
 export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: readonly HostView[] }) {
-  const { fields, set } = form;
+  const { values: fields, set } = form;
   return (
     <div className="grid gap-4">
-      <TextField
-        label="Name"
-        placeholder="orders-eu"
-        problem={nameProblem(fields.name)}
-        value={fields.name}
-        onChange={(event) => set({ name: event.target.value })}
-        className="max-w-xs"
-      />
+      <TextField label="Name" placeholder="orders-eu" {...form.field('name')} className="max-w-xs" />
       <HostChoice hosts={hosts} chosen={fields.hostIds} onChange={(hostIds) => set({ hostIds })} />
       <div>
         <p className="mb-1 text-xs font-medium text-dim">Installation mode</p>
         <div className="flex items-center gap-3">
           <Segmented
             label="Installation mode"
-            value={fields.place}
-            onChange={(place) => set({ place })}
+            {...form.choice('place')}
             options={[
               { value: 'home', label: 'Home' },
               { value: 'system', label: 'System' },
@@ -50,7 +44,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
       <Fold title="Data directory and ports" testId="more-of-cluster">
         <div className="grid gap-3">
           <DataFolders form={form} hosts={hosts} />
-          <NodePortFields placeholder="automatic" ports={form.fields} onChange={form.set} />
+          <NodePortFields placeholder="automatic" ports={fields} onChange={form.set} />
         </div>
       </Fold>
       <Fold title="Compaction, quota, metrics and additional names" testId="settings-of-cluster">
@@ -81,7 +75,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
 
 /** One data folder for all hosts, or one for each. */
 function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostView[] }) {
-  const { fields, set } = form;
+  const { values: fields, set } = form;
   const [isEach, setEach] = useState(Object.keys(fields.folders).length > 0);
   const chosen = hosts.filter((host) => fields.hostIds.includes(host.hostId));
   return (
@@ -90,24 +84,18 @@ function DataFolders({ form, hosts }: { form: ClusterForm; hosts: readonly HostV
         label="Data directory on each host"
         placeholder="default"
         hint="An absolute path. The directory must exist."
-        problem={folderProblem(fields.folder)}
-        value={fields.folder}
-        onChange={(event) => set({ folder: event.target.value })}
+        {...form.field('folder')}
         className="max-w-md"
       />
-      <label className="flex w-fit items-center gap-2 text-dim">
-        <input
-          type="checkbox"
-          className="size-4 accent-accent"
-          checked={isEach}
-          disabled={chosen.length === 0}
-          onChange={(event) => {
-            setEach(event.target.checked);
-            if (!event.target.checked) set({ folders: {} });
-          }}
-        />
-        Use different directories on some hosts
-      </label>
+      <CheckField
+        label="Use different directories on some hosts"
+        checked={isEach}
+        disabled={chosen.length === 0}
+        onChange={(checked) => {
+          setEach(checked);
+          if (!checked) set({ folders: {} });
+        }}
+      />
       {isEach && (
         <div className="grid grid-cols-2 gap-3">
           {chosen.map((host) => (
@@ -143,35 +131,22 @@ const blank = {
 };
 type ClusterFields = typeof blank;
 
-interface ClusterForm {
-  readonly fields: ClusterFields;
-  readonly set: (part: Partial<ClusterFields>) => void;
-
-  /** null: a field is missing or invalid. */
-  readonly request: ClusterRequest | null;
-}
+type ClusterForm = ReturnType<typeof useClusterForm>;
 
 /** The form for a new cluster, and the request that it produces. `hostIds`: selected at first. */
-export function useClusterForm(hostIds = blank.hostIds): ClusterForm {
-  const [fields, setFields] = useState({ ...blank, hostIds });
-  return {
-    fields,
-    set: (part) => setFields((before) => ({ ...before, ...part })),
-
-    request: requestOf(fields),
-  };
+export function useClusterForm(hostIds = blank.hostIds) {
+  return useForm({ ...blank, hostIds }, requestOf);
 }
 
-function requestOf(fields: ClusterFields): ClusterRequest | null {
+function requestOf(fields: ClusterFields, reject: Reject<ClusterFields>): ClusterRequest | null {
   const { name, hostIds, place, folder, folders, peerPort, clientPort } = fields;
   const ofHost = (hostId: string) => folders[hostId] || folder;
-  const problems = [
-    nameProblem(name),
-    portProblem(peerPort),
-    portProblem(clientPort),
-    ...hostIds.map((hostId) => folderProblem(ofHost(hostId))),
-  ];
-  if (name === '' || hostIds.length === 0 || problems.some((problem) => problem !== null)) return null;
+  reject('name', nameProblem(name));
+  reject('folder', folderProblem(folder));
+  reject('peerPort', portProblem(peerPort));
+  reject('clientPort', portProblem(clientPort));
+  for (const hostId of hostIds) reject('folders', folderProblem(ofHost(hostId)));
+  if (name === '' || hostIds.length === 0) return null;
   const settings = settingsChangeOf(fields.settings);
   if (settings === null) return null;
   const chosen = hostIds.filter((hostId) => ofHost(hostId) !== '');

@@ -4,12 +4,13 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterButton } from '../../../actions/requests.ts';
 import { applyPlan, PLAN_THE_REST, planPreview } from '../../../actions/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
+import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
 
-/** `chosen`: the hosts that are selected at first. */
+/** `chosen`: the hosts from which the first selection is made. */
 export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly string[]; onClose: () => void }) {
   const hosts = useHosts();
-  const form = useClusterForm(chosen);
+  const form = useClusterForm(defaultVoters(chosen));
   /** The new cluster's id, known once the plan is applied. From then on, it is planned like an existing cluster. */
   const [clusterId, setClusterId] = useState<string | null>(null);
   const button = clusterId === null ? { label: 'Show the plan', testId: 'plan-cluster' } : undefined;
@@ -23,7 +24,7 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
       testId="create-run"
       retry={PLAN_THE_REST}
       asksWhy
-      order={clusterId === null ? form.request : { clusterId }}
+      order={clusterId === null ? form.order : { clusterId }}
       preview={{
         ...planPreview,
         button,

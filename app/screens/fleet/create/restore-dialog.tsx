@@ -68,7 +68,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       verb="Restore"
       testId="restore-run"
       formButton={{ label: 'Back', onClick: () => setHasFile(false) }}
-      order={form.request}
+      order={form.order}
       preview={{
         ...planPreview,
         button: { label: 'Show the plan', testId: 'restore-next' },

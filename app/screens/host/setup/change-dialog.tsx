@@ -3,7 +3,7 @@ import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { ACCEPT_OUTAGE, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { LoginFields } from '../../../actions/hosts/login-fields.tsx';
-import { changeOf, type LoginForm, loginFormOf } from '../../../actions/hosts/login-form.ts';
+import { changeOf, loginFormOf } from '../../../actions/hosts/login-form.ts';
 import { InOrder } from '../../../actions/in-order.tsx';
 import { StartedOperation } from '../../../actions/operation-progress.tsx';
 import { useOperation } from '../../../live/operations.ts';
@@ -12,13 +12,15 @@ import { TextField } from '../../../ui/field.tsx';
 import { hintsFor } from '../../../ui/hints.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 
 export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
   const [before] = useState(host);
-  const [form, setForm] = useState<LoginForm>(() => loginFormOf(host));
-  const [fingerprint, setFingerprint] = useState('');
-  const changed = changeOf(before, form);
+  const form = useForm({ ...loginFormOf(before), fingerprint: '' }, (values, reject) =>
+    changeOf(before, values, reject),
+  );
+  const fingerprint = form.values.fingerprint.trim();
   return (
     <ChangeDialog
       onClose={onClose}
@@ -27,7 +29,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
       description="Synod tests the new SSH settings first, and refuses them if they lead to a different machine."
       verb="Change"
       testId="host-change-run"
-      order={changed && { ...changed, ...(fingerprint !== '' && { fingerprint }) }}
+      order={form.order && { ...form.order, ...(fingerprint !== '' && { fingerprint }) }}
       preview={{
         button: { label: 'Show the consequences', testId: 'host-change-show' },
         ask: calls.hosts.previewChange.call,
@@ -50,15 +52,14 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
         }),
       }}
       run={(change, { shown }) => calls.hosts.change.call({ ...change, consents: shown.consents })}
-      renderResult={(done) => <ChangedView name={form.name} done={done} />}
+      renderResult={(done) => <ChangedView name={form.values.name} done={done} />}
     >
-      <LoginFields form={form} onChange={(part) => setForm({ ...form, ...part })} />
+      <LoginFields form={form} />
       <TextField
         label="Fingerprint of a new host key"
         placeholder="SHA256:…"
         hint="Normally left empty. If Synod reports an unknown host key, enter the key's fingerprint here to trust it."
-        value={fingerprint}
-        onChange={(event) => setFingerprint(event.target.value.trim())}
+        {...form.field('fingerprint')}
       />
     </ChangeDialog>
   );

@@ -1,7 +1,8 @@
 /** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { headlineOf, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
+import { headlineOf, mainCauseOf, predicateOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { conditions, type Finding } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { troublesOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -43,6 +44,17 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     ...remediesOf([{ remedies }, ...holders.map((one) => adviceFor(one, [], status))]),
     ...busy,
   };
+}
+
+/** The effect that the headline names, then its cause. Without either, the findings that the details list. */
+export function symptomKeysOf(status: ClusterStatus): string[] {
+  const verdict = verdictOf(status);
+  const { findings, level } = verdict;
+  const effects = findings.filter(
+    (one) => one.health === level && (one.headline ?? conditions[one.condition].headline),
+  );
+  const named = effects.concat(mainCauseOf(verdict) ?? []);
+  return troublesOf({ ...verdict, findings: named.length > 0 ? named : findings }).map(({ key }) => key);
 }
 
 function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<ClusterView['health'], 'overload'> {

@@ -12,7 +12,7 @@ import { alertsOf, dutyCautions } from './alerts.ts';
 import { backupCautions, backupsViewOf } from './backups-view.ts';
 import { cautionsOf, driveCautions } from './cautions.ts';
 import { clientsOf } from './clients-view.ts';
-import { healthOf } from './cluster-health.ts';
+import { healthOf, symptomKeysOf } from './cluster-health.ts';
 import {
   behindOf,
   type ClusterStatus,
@@ -189,7 +189,7 @@ function sayNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterSt
 
 function verdictView(
   status: ClusterStatus,
-): Pick<ClusterView, 'health' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
+): Pick<ClusterView, 'health' | 'symptomKeys' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
   const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), ownChangeOf(status)];
   const wayOut = wayOutOf(status, diagnoses);
   return {
@@ -197,6 +197,7 @@ function verdictView(
       ...health,
       ...remediesOf([{ remedies: status.runningChange || status.behind ? [] : repairsOf(status) }, health]),
     },
+    ...((health.shownLevel ?? health.level) !== 'ok' && { symptomKeys: symptomKeysOf(status) }),
     clients: clientsOf(status),
     diagnoses,
     ...(wayOut && { wayOut }),

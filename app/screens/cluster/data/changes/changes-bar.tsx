@@ -90,7 +90,7 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
     <TextField
       label={props.label}
       placeholder={props.placeholder}
-      className="w-40"
+      className="w-52"
       problem={problem}
       value={typed ?? (props.unixMs === null ? '' : formatMoment(props.unixMs))}
       onChange={({ target }) => {
