@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { Action } from '../contract/actions.ts';
 import { consequenceOf } from '../engine/changes/actions/consequence.ts';
-import { type Example, nodeIdOf, observedExample } from '../engine/monitoring/status/observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from '../engine/monitoring/status/observed-under-test.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { actAll } from './act.ts';
 import { print } from './output.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import { consequenceOf } from '../../engine/changes/actions/consequence.ts';
-import { observedExample } from '../../engine/monitoring/status/observed-example.ts';
+import { observedExample } from '../../engine/monitoring/status/observed-under-test.ts';
 import { note } from '../context.ts';
 import { createProgram } from '../program.ts';
 

@@ -1,6 +1,6 @@
 /** Hosts and nodes that are not there: what their agents would say each second, and the clusters that they make. */
 import type { DiskSample, HostSample, NodeSample, Sample } from '../../../cluster-node/shared/contract/calls/sample.ts';
-import { observedExample } from '../../../electron/engine/monitoring/status/observed-example.ts';
+import { observedExample } from '../../../electron/engine/monitoring/status/observed-under-test.ts';
 
 const NODES_A_CLUSTER = 5;
 

@@ -26,7 +26,7 @@ import {
   faultExample,
   NOW,
   observedExample,
-} from '../../../electron/engine/monitoring/status/observed-example.ts';
+} from '../../../electron/engine/monitoring/status/observed-under-test.ts';
 import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
 
 interface Example {

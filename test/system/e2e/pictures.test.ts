@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import pixelmatch from 'pixelmatch';
 import type { Browser, Page } from 'playwright-core';
 import { PNG } from 'pngjs';
+import { build } from 'vite';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterTabs, hostTabs } from '../../../app/route/route.ts';
 import { root } from '../../fixtures/cli/synod.ts';
@@ -60,18 +61,28 @@ const screens = [
 
 describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each screen', { timeout: 120_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
+  let gallery: typeof engine;
   let browser: Browser;
 
   beforeAll(async () => {
     engine = await serveFakeEngine({ app, port: 0, scenario: 'partition', stillAtUnixMs: AT });
+    const outDir = join(root, '.cache/gallery');
+    await build({
+      configFile: join(root, 'app/vite.config.ts'),
+      root: join(root, 'test/fixtures/gallery'),
+      build: { outDir },
+      logLevel: 'error',
+    });
+    gallery = await serveFakeEngine({ app: outDir, port: 0, scenario: 'empty', stillAtUnixMs: AT });
     browser = await launchBrowser();
     if (!isRewritten) return;
     mkdirSync(folder, { recursive: true });
     writeFileSync(madeBy, `${browser.version()}\n`);
-  });
+  }, 120_000);
   afterAll(async () => {
     await browser?.close();
     await engine?.close();
+    await gallery?.close();
   });
 
   it.for([...looks, ...others])('looks as before, $colorScheme at $width', async ({ colorScheme, width }) => {
@@ -84,7 +95,7 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
     const isOther = others.some((other) => other.width === width && other.colorScheme === colorScheme);
     for (const screen of isOther ? ['gallery'] : screens) {
       await page.setViewportSize({ width, height: screen === 'gallery' ? GALLERY_HEIGHT : 900 });
-      await page.goto(`${engine.url}/#/${screen}`);
+      await page.goto(screen === 'gallery' ? gallery.url : `${engine.url}/#/${screen}`);
       const name = `${screen.replace(/\/[ch]-\w+\//, '-').replace(/\?.*/, '-period')}-${colorScheme}-${width}.png`;
       await expectSame(page, name).catch(async (error: unknown) => {
         await context.close();

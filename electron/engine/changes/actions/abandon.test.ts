@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';

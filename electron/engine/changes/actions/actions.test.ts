@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { between } from '../../../contract/partitions.ts';
-import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type OperationSpec, Operations } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { restart } from '../install/cluster/restart.ts';

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { refuseOutdated } from '../runner/consent.ts';
 import type { ActionPort } from './action-kind.ts';

@@ -2,7 +2,7 @@
 import type { TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
 import { Observations } from '../../monitoring/telemetry/observations.ts';
 

@@ -6,7 +6,7 @@ import {
   faultExample,
   nodeIdOf,
   observedExample,
-} from '../../monitoring/status/observed-example.ts';
+} from '../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from './consequence.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };

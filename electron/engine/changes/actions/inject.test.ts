@@ -17,7 +17,7 @@ import { LineReader } from '../../hosts/agents/line-reader.ts';
 import { CommandFaults } from '../../monitoring/faults/command-faults.ts';
 import { FaultLedger } from '../../monitoring/faults/ledger.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
 import { Observations } from '../../monitoring/telemetry/observations.ts';
 import { type OperationBody, Operations } from '../../state/operations/operations.ts';

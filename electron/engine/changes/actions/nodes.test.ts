@@ -12,7 +12,13 @@ import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import {
+  type Change,
+  type Example,
+  NOW,
+  nodeIdOf,
+  observedExample,
+} from '../../monitoring/status/observed-under-test.ts';
 import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
 import { Observations } from '../../monitoring/telemetry/observations.ts';
 import { type OperationBody, Operations } from '../../state/operations/operations.ts';

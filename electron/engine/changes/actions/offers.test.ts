@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { offerSchema } from '../../../contract/actions.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Example, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Example, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { offersOf } from './offers.ts';
 
 const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;

@@ -9,7 +9,7 @@ import {
   NOW,
   nodeIdOf,
   observedExample,
-} from '../../monitoring/status/observed-example.ts';
+} from '../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from './consequence.ts';
 import { natureOf } from './registry.ts';
 

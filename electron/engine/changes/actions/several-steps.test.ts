@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
-import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';

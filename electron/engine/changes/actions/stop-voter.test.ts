@@ -4,7 +4,7 @@ import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/shared/c
 import type { Action } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { refuseOutdated } from '../runner/consent.ts';
 import { stopVoter } from '../runner/stop-voter.ts';

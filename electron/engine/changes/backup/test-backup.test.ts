@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Example, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Example, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { testerIn } from './test-backup.ts';
 
 const backups = { lastAtUnixMs: null, trouble: null, lookedAtUnixMs: 0, isSettled: true };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { orderOf, replacedBy } from './order.ts';

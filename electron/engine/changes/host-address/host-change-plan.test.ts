@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type StoredHost, storedClusterSchema, storedHostSchema } from '../../state/store/records.ts';
 import { behindOf, type CarriedCluster, type HostChangeFacts, judgeHostChange } from './host-change-plan.ts';

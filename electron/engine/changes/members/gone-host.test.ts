@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { asFounder, type StoredCluster, type StoredHost } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { MembersChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import type { Standing } from '../../monitoring/status/member-status.ts';
-import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { asFounder, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { previewOfPlan } from '../runner/admission.ts';

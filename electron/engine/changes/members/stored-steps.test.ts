@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { MembersChange } from '../../../contract/members.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { asFounder, type StoredCluster } from '../../state/store/records.ts';
 import { membersChanges } from './members.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NOW } from '../../monitoring/status/observed-example.ts';
+import { NOW } from '../../monitoring/status/observed-under-test.ts';
 import { factsOf, said, survey } from './facts-under-test.ts';
 import { previewOf } from './recovery.ts';
 

@@ -2,7 +2,7 @@
 import { firstConfiguration } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { DiskSurvey } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { storedClusterSchema, storedMemberSchema } from '../../state/store/records.ts';
 import { planSalvage } from '../install/plan/salvage-plan.ts';
 import type { RecoveryFacts } from './facts.ts';

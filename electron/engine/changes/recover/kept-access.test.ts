@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { NOW } from '../../monitoring/status/observed-example.ts';
+import { NOW } from '../../monitoring/status/observed-under-test.ts';
 import { createAuthority, issue, type KeyPair, operatorLeaf } from '../../state/certificates/certificates.ts';
 import { sayKeptAccess } from './kept-access.ts';
 

@@ -4,7 +4,7 @@ import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster
 import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
 import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';

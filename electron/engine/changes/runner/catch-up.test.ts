@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { NodeWork } from '../../../../cluster-node/shared/contract/common/node-work.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { type Change, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { type Change, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { awaitCatchUp, type CatchUp, requireCatchUp } from './catch-up.ts';
 import { WorkWatch } from './work-watch.ts';

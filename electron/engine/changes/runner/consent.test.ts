@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { changesSince, presentFacts } from './consent.ts';
 
 const status = clusterStatusOf(observedExample({ voters: 3 }));

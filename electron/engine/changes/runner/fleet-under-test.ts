@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import type { Consent } from '../../../contract/consent.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { Audit } from '../../state/audit/audit.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { Operations } from '../../state/operations/operations.ts';

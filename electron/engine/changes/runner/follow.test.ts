@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Change, NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Change, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { headNow, isHeardSince, isLevel } from './follow.ts';
 
 const OLD = { ageMs: 500 };

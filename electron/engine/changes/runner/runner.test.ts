@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
-import { nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { type StoredCluster } from '../../state/store/records.ts';

@@ -1,7 +1,7 @@
 /** Sequences of changes, and changes that are planned later. `happened` lists locks and steps in their order. */
 import { expect, it } from 'vitest';
 import type { HostReader } from '../../hosts/port/host-port.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';

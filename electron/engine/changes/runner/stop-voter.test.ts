@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import { type Example, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { type Example, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { consentOf } from './consent.ts';

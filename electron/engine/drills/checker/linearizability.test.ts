@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Model, Operation } from './history.ts';
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from './key-value.ts';
-import { checkLinearizable, checkPartitions } from './linearizability.ts';
+import { checkLinearizable } from './linearizability.ts';
+import { checkPartitions } from './partitions-under-test.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
 
 type RegisterOp = Operation<RegisterInput, RegisterOutput>;

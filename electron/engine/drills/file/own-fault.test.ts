@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { previewOf } from '../library/preview.ts';
 import { drilledOf } from '../run/running.ts';
 import { parseDrill } from './drill-file.ts';

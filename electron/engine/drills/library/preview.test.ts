@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { shippedDrills } from '../file/library.ts';
 import { previewOf } from './preview.ts';

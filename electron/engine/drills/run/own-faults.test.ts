@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { HeldCommand } from '../../monitoring/faults/command-holder.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { OwnFaults } from './own-faults.ts';
 import { drilledOf } from './running.ts';
 

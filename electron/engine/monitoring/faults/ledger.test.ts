@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { NOW, nodeIdOf } from '../status/observed-example.ts';
+import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { storeWithCluster } from '../telemetry/store-under-test.ts';
 import { FaultLedger } from './ledger.ts';
 

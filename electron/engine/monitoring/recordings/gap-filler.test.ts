@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Period } from '../../../contract/period.ts';
 import type { LiveContext } from '../live/context.ts';
-import { NOW } from '../status/observed-example.ts';
+import { NOW } from '../status/observed-under-test.ts';
 import { History } from '../telemetry/history.ts';
 import { HistoryStore } from '../telemetry/store/history-store.ts';
 import { storeWithCluster } from '../telemetry/store-under-test.ts';

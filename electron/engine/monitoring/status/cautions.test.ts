@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Change, observedExample } from './observed-example.ts';
+import { type Change, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 function viewWith(change: Record<number, Change>, origin: 'operator' | 'lab' = 'operator') {

@@ -7,7 +7,7 @@ import { clusterStatusOf } from './cluster-status.ts';
 import { healthOf } from './cluster-health.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { nextStepsOf } from './next-steps.ts';
-import { observedExample } from './observed-example.ts';
+import { observedExample } from './observed-under-test.ts';
 import { verdictOf } from './verdict.ts';
 
 const shop = { address: '10.0.0.7', certificate: 'shop', user: null };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ServingReport } from '../../../../cluster-node/shared/contract/clients/serving.ts';
-import { NOW, observedExample } from './observed-example.ts';
+import { NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 const SLOTS = [1, 2, 3];

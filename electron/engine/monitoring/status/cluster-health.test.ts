@@ -4,7 +4,7 @@ import { isolate } from '../../../contract/partitions.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
-import { type Change, type Example, observedExample } from './observed-example.ts';
+import { type Change, type Example, observedExample } from './observed-under-test.ts';
 
 const minority: Change = {
   sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0, role: 'follower' },

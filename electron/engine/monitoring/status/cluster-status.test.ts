@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf, isServing } from './cluster-status.ts';
-import { type Change, observedExample } from './observed-example.ts';
+import { type Change, observedExample } from './observed-under-test.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const unheard: Change = { ageMs: 60_000 };

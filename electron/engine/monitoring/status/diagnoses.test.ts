@@ -5,7 +5,7 @@ import { clientsOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Change, type Example, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { type Change, type Example, faultExample, NOW, nodeIdOf, observedExample } from './observed-under-test.ts';
 
 function diagnosed(example: Partial<Example>, also: Partial<ObservedCluster> = {}) {
   return diagnosesOf(clusterStatusOf({ ...observedExample({ voters: 3, ...example }), ...also }));

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
-import { observedExample } from './observed-example.ts';
+import { observedExample } from './observed-under-test.ts';
 
 it('shows a filling disk as a warning, and leaves the exit code alone', () => {
   const disk = { bytesPerDay: 2 ** 30, limitBytes: 2 ** 36, fullInMs: 9 * 86_400_000, observedMs: 3 * 86_400_000 };

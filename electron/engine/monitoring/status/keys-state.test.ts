@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type KeysState, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
-import { NOW, observedExample } from './observed-example.ts';
+import { NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 it.for([

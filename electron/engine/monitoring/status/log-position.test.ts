@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { observedExample } from './observed-example.ts';
+import { observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 /** node-1 leads at slot 1000, and 150 slots are on their way. */

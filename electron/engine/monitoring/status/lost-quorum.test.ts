@@ -4,7 +4,7 @@ import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { hasLostMajority, lacksItsData } from './lost-quorum.ts';
 import { nextStepsOf } from './next-steps.ts';
-import { type Change, observedExample } from './observed-example.ts';
+import { type Change, observedExample } from './observed-under-test.ts';
 import { unfinishedOf } from './unfinished.ts';
 
 const alone: Change = { sample: { role: 'follower', believedLeader: 0, leaderBallot: 0, quorumConnected: false } };

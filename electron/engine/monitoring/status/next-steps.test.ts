@@ -4,7 +4,7 @@ import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { nextStepsOf } from './next-steps.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Change, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { type Change, faultExample, NOW, nodeIdOf, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 function stepsWith(second: Change, also: Partial<ObservedCluster> = {}): string[] {

@@ -5,7 +5,7 @@ import { consequencesOf } from '../../changes/members/consequences.ts';
 import { asFounder } from '../../state/store/records.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Example, nodeIdOf, observedExample } from './observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 const down = { service: { state: 'stopped', pid: null }, sample: false } as const;

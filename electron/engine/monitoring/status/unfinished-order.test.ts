@@ -4,7 +4,7 @@ import { healthOf } from './cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from './cluster-status.ts';
 import { newestServed } from './generations.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
-import { type Change, NOW, observedExample } from './observed-example.ts';
+import { type Change, NOW, observedExample } from './observed-under-test.ts';
 import { orderInTheWay } from './unfinished.ts';
 import { unfinishedReseed } from './unfinished-order.ts';
 

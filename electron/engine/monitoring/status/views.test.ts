@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Failure, HostView } from '../../../contract/model.ts';
 import { clusterViewSchema } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { type Change, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from './observed-under-test.ts';
 import { clusterView, hostView } from './views.ts';
 
 const minority = { sample: { quorumConnected: false, role: 'leader', believedLeader: 3, leaderBallot: 3075 } } as const;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Change, NOW, observedExample } from './observed-example.ts';
+import { type Change, NOW, observedExample } from './observed-under-test.ts';
 import { clusterView } from './views.ts';
 
 const alone: Change = { sample: { quorumConnected: false, believedLeader: 0, role: 'follower' } };

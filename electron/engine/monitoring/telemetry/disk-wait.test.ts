@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { observedExample } from '../status/observed-example.ts';
+import { observedExample } from '../status/observed-under-test.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 
 const [example] = [...observedExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);

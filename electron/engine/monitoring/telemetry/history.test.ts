@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SeriesBatch } from '../../../contract/series.ts';
-import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
+import { NOW, nodeIdOf, observedExample } from '../status/observed-under-test.ts';
 import { History } from './history.ts';
 import { Frame } from './rings/frame.ts';
 import { liveSeries } from './series.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Audit } from '../../state/audit/audit.ts';
 import { Operations } from '../../state/operations/operations.ts';
-import { NOW, nodeIdOf } from '../status/observed-example.ts';
+import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { Marks } from './marks.ts';
 import { storeWithCluster } from './store-under-test.ts';
 

@@ -4,7 +4,7 @@ import {
   nodeGlanceSchema,
   type Sample,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { observedExample } from '../status/observed-example.ts';
+import { observedExample } from '../status/observed-under-test.ts';
 import { Observations } from './observations.ts';
 
 const [example] = observedExample({ voters: 3 }).observations.values();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { asFounder } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { NOW, observedExample } from '../status/observed-example.ts';
+import { NOW, observedExample } from '../status/observed-under-test.ts';
 
 /** A store with the three nodes of `observedExample`. It is removed after the test. */
 export function storeWithCluster(clock: () => number): FleetStore {

@@ -3,7 +3,7 @@ import type { NodeEvent } from '../../../../cluster-node/shared/contract/calls/a
 import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { NOW, nodeIdOf } from '../status/observed-example.ts';
+import { NOW, nodeIdOf } from '../status/observed-under-test.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { storeWithCluster } from './store-under-test.ts';
 import { Timeline } from './timeline.ts';

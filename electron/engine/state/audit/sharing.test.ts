@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
-import { NOW, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { NOW, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { storeWithCluster } from '../../monitoring/telemetry/store-under-test.ts';
 import type { Operations } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';

@@ -9,7 +9,7 @@ import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/ch
 import { Agents, agentTarget } from '../../../../electron/engine/hosts/agents/agents.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/monitoring/status/cluster-status.ts';
 import type { NodeObservation } from '../../../../electron/engine/monitoring/status/observed-cluster.ts';
-import { nodeIdOf, observedExample } from '../../../../electron/engine/monitoring/status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../../../../electron/engine/monitoring/status/observed-under-test.ts';
 import {
   clientApiLeaf,
   createAuthority,

@@ -7,7 +7,7 @@ import { between, isolate } from '../../../../contract/partitions.ts';
 import { healthOf } from '../../../monitoring/status/cluster-health.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
-import { faultExample, nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { faultExample, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from '../consequence.ts';
 import { natureOf } from '../registry.ts';
 

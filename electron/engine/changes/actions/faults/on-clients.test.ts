@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
-import { observedExample } from '../../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { seenBy } from './on-clients.ts';
 

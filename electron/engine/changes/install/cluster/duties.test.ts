@@ -1,7 +1,7 @@
 /** Also tests the step of `node-files.ts`, which certificates share. */
 import { expect, it } from 'vitest';
 import type { HostCall } from '../../../hosts/port/host-port.ts';
-import type { Change } from '../../../monitoring/status/observed-example.ts';
+import type { Change } from '../../../monitoring/status/observed-under-test.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';

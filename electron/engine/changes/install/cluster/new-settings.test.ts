@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClusterSettings } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
-import { observedExample } from '../../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { settingLosses, settingRefusals } from './new-settings.ts';
 
 const changed = (before: ClusterSettings, settings: ClusterSettings, electionTimeoutMs = 1000) => ({

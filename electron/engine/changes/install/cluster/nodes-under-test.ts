@@ -1,5 +1,5 @@
 /** A stored cluster of three nodes, for tests of plans that bring nodes files. */
-import { observedExample } from '../../../monitoring/status/observed-example.ts';
+import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { asFounder, type StoredCluster, type StoredHost } from '../../../state/store/records.ts';
 import type { NodeOnHost } from './node-files.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
-import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { runsOf } from '../../runner/admission.ts';
 import { refusePending, restart } from './restart.ts';
 import type { ProvisioningParts, Rollout } from './rollout.ts';

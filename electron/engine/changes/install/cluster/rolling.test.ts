@@ -1,6 +1,6 @@
 /** Tests when a rolling restart waits for a quorum of the others, when waiting is in vain, and what its rollback restarts. */
 import { expect, it } from 'vitest';
-import type { Change, Example } from '../../../monitoring/status/observed-example.ts';
+import type { Change, Example } from '../../../monitoring/status/observed-under-test.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { asFounder } from '../../../state/store/records.ts';

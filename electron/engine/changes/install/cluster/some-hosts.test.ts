@@ -4,7 +4,7 @@ import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';
-import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };

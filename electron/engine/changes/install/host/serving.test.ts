@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
-import { type Example, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { type Example, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { Observations } from '../../../monitoring/telemetry/observations.ts';
 import { waitForQuorum } from './serving.ts';
 

@@ -4,7 +4,7 @@ import type { HostHealthSummary } from '../../../../contract/host-health.ts';
 import { thresholdsSchema } from '../../../../contract/incidents.ts';
 import type { HostView, Operation } from '../../../../contract/model.ts';
 import type { ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
-import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { clusterView } from '../../../monitoring/status/views.ts';
 import type { LoggedOperation } from '../../../state/audit/pure/cluster-log.ts';
 import { SymptomLog } from './symptom-log.ts';

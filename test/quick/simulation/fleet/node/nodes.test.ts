@@ -12,7 +12,7 @@ import { snapshotRevisionIn } from '../../../../../cluster-node/shared/contract/
 import { Scheduler } from '../../../../../cluster-node/programs/simulator/scheduler.ts';
 import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
 import { healthOf } from '../../../../../electron/engine/monitoring/status/cluster-health.ts';
-import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-example.ts';
+import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-under-test.ts';
 import { VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
 import { Clients } from '../../../../simulation/fleet/node/clients.ts';
 import {
