@@ -5,7 +5,7 @@ import { Fold } from '../../ui/fold.tsx';
 import { type Fields } from '../../ui/use-form.ts';
 import type { LoginForm } from './login-form.ts';
 
-const transports = [
+export const transports = [
   { value: 'builtin', label: "Synod's built-in SSH client" },
   { value: 'openssh', label: "this computer's ssh, for SSH certificates and hardware keys" },
 ];

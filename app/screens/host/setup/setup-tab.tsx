@@ -5,7 +5,7 @@ import { networkFields, networkTexts } from '../../../../electron/contract/host-
 import { labelKeysOf, readLabels, showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { LabelsField } from '../../../actions/hosts/labels-field.tsx';
-import { transports } from '../../../actions/hosts/way-fields.tsx';
+import { transports } from '../../../actions/hosts/login-fields.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
