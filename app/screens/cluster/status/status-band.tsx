@@ -51,8 +51,8 @@ export function StatusBand({
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
   const { cause, nextStep, ways, runbook } = move;
-  // The first point of a healthy cluster only counts its nodes.
-  const problem = cause ?? (level === 'ok' ? (health.points?.slice(1).join(' ') ?? '') : health.detail);
+  // The only point of a healthy cluster counts its nodes.
+  const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   return (
     <header
       ref={publishHeight}

@@ -65,7 +65,7 @@ export const HostRow = memo(
             <>
               <td className="pr-3">
                 <HostReachability state={host.reachability.state} failure={host.reachability.failure} />
-                {reached && <Since at={host.reachability.sinceUnixMs} />}
+                {reached && host.reachability.state !== 'reachable' && <Since at={host.reachability.sinceUnixMs} />}
               </td>
               <td className="pr-3">
                 <Nodes nodes={nodes} />

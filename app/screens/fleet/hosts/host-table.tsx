@@ -19,7 +19,7 @@ const columns: readonly { by: HostSort['by'] | null; title: string }[] = [
   { by: 'cpu', title: 'CPU' },
   { by: 'memory', title: 'memory' },
   { by: 'disk', title: 'disk' },
-  { by: 'fsync', title: 'fsync p99' },
+  { by: 'fsync', title: 'sync latency' },
   { by: 'drives', title: 'drives' },
   { by: 'temperature', title: 'hottest' },
   { by: 'clock', title: 'clock' },
@@ -32,7 +32,7 @@ export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clu
   const reached = useEngineReached();
   const choose = (by: HostSort['by']) => setSort({ by, reversed: sort.by === by && !sort.reversed });
   return (
-    <Card title="Hosts" aside="hosts with a node report their metrics once per second">
+    <Card title="Hosts">
       <div className="overflow-x-auto">
         <table className="w-full border-collapse text-left whitespace-nowrap">
           <thead>

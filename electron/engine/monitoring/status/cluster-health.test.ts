@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
 import { isolate } from '../../../contract/partitions.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { healthOf } from './cluster-health.ts';
+import { healthOf, symptomKeysOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
-import { type Change, type Example, observedExample } from './observed-under-test.ts';
+import { type Change, type Example, nodeIdOf, observedExample } from './observed-under-test.ts';
 
 const minority: Change = {
   sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0, role: 'follower' },
@@ -26,6 +26,13 @@ const chain = [1, 2, 3, 4, 5].flatMap((from) =>
 );
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const lost: Change = { ageMs: 60_000 };
+
+it('names the symptoms that the headline describes', () => {
+  const keysOf = (change: Record<number, Change>) =>
+    symptomKeysOf(clusterStatusOf(observedExample({ voters: 3, change })));
+  expect(keysOf({ 2: stopped })).toEqual([`nodeDown/${nodeIdOf(2)}`]);
+  expect(keysOf({ 1: minority, 2: stopped, 3: stopped })[0]).toMatch(/^writesStopped/);
+});
 
 const table: [string, Example, string, string, string][] = [
   ['all well', { voters: 3 }, 'ok', 'Ready for writes.', '3 of 3 nodes work, writes need 2; tolerates 1 failure.'],

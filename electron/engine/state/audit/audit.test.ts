@@ -101,6 +101,22 @@ describe('the audit', () => {
     );
   });
 
+  it('records a failure that the work returns', async () => {
+    const { failure } = new FailureError({
+      kind: 'refused',
+      message: 'Connection refused.',
+      nextStep: 'Check the port.',
+    });
+    await audit.act(
+      { kind: 'hostAdd', title: 'Add host db1' },
+      () => failure,
+      (returned) => returned,
+    );
+    expect(audit.list({ limit: 1 })).toMatchObject([
+      { result: 'failed', outcome: 'Connection refused.', nextStep: 'Check the port.' },
+    ]);
+  });
+
   it('finds entries by all words, by cluster and by result, and no others', async () => {
     await audit.act({ kind: 'a', title: 'Set the timeouts of orders', cluster: 'orders' }, () => null);
     await audit.act({ kind: 'b', title: 'Add host db1', host: 'db1' }, () => null);
