@@ -34,7 +34,7 @@ export async function followRecord(parts: ApplyContext, cluster: StoredCluster, 
   const obstacle = obstacleIn(parts, cluster, search);
   if (obstacle !== null) throw behind(cluster, search, obstacle);
   if (!isKnown || hasNewRival) await takeRecord(parts, search, { isChanging });
-  else if (!isChanging) await takeUnreadFiles(parts, search);
+  else await takeUnreadFiles(parts, search, { isChanging });
 }
 
 interface Obstacle {

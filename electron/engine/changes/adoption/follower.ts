@@ -99,7 +99,7 @@ export class Follower {
       if (cluster === null || this.#closed.signal.aborted || operationOn(this.#parts, cluster)) return true;
       const followed = this.#of(clusterId);
       const { readings } = followed;
-      if (isForced && followed.behind) followed.dueAtUnixMs = 0;
+      if (isForced && (followed.behind || known?.unread?.length)) followed.dueAtUnixMs = 0;
       const begun = readings.read(cluster, { isForced, onNews: () => (followed.dueAtUnixMs = 0) });
       await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
@@ -186,7 +186,7 @@ export class Follower {
     const canRead = (nodeId: string) => hostIds.includes(store.getMember(nodeId)?.hostId ?? '');
     const isLeft = judging.known !== null && cluster.lifecycle !== 'destroying' && readings.hasMajorityLeft();
     const failure = whyBehind(readings.seen(), judging);
-    if (failure === null && !isLeft && (isChanging || !judging.known?.unread?.some(canRead))) return null;
+    if (failure === null && !isLeft && !judging.known?.unread?.some(canRead)) return null;
     const silent = store.listNodes(cluster.clusterId).flatMap(({ hostId }) => (hostIds.includes(hostId) ? [] : hostId));
     // Another console may have moved all nodes to other hosts.
     const asked = isLeft ? store.listHosts().flatMap(({ hostId }) => (silent.includes(hostId) ? [] : hostId)) : hostIds;

@@ -90,8 +90,11 @@ export async function takeRecord(
   attachAgents(parts, clusterId, isChanging);
 }
 
-/** For a record that was taken before: reads the files of the nodes that could not be read then. Throws FailureError `busy`. */
-export async function takeUnreadFiles(parts: ApplyContext, search: Search): Promise<void> {
+/**
+ * For a record that was taken before: reads the files of the nodes that could not be read then. While `isChanging`,
+ * the nodes still count as unread. Throws FailureError `busy`.
+ */
+export async function takeUnreadFiles(parts: ApplyContext, search: Search, { isChanging = false }): Promise<void> {
   const { store } = parts;
   const { record, digest } = search.newest.signed;
   const { clusterId } = record.cluster;
@@ -100,7 +103,7 @@ export async function takeUnreadFiles(parts: ApplyContext, search: Search): Prom
   await keepNodeKeys(keys.dir, nodesIn(search), { keepsNewer: true });
   const isUnread = (nodeId: string) => {
     const member = store.getMember(nodeId);
-    return member !== null && !search.answered.includes(member.hostId);
+    return member !== null && (isChanging || !search.answered.includes(member.hostId));
   };
   await withDuties(parts, { record, theirs: trustedDuties(record, nodesIn(search)) }, (duties) => {
     refuseWhileBusy(parts, record.cluster);
@@ -109,7 +112,7 @@ export async function takeUnreadFiles(parts: ApplyContext, search: Search): Prom
     store.putCluster({ ...store.cluster(clusterId), duties });
     keepKnownRecord(store, clusterId, { ...known, unread: known.unread?.filter(isUnread) });
   });
-  attachAgents(parts, clusterId, false);
+  attachAgents(parts, clusterId, isChanging);
 }
 
 function nodesIn({ found, newest }: Search): FoundNode[] {

@@ -114,6 +114,22 @@ describe('a console follows', () => {
     await expectNothingToApply(bob);
   });
 
+  story('the certificates of a joining node while a killed console still has the lock', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    bob.close();
+    await ann.reaches('Catch up', replace(ann, 3, 4));
+    ann.close();
+    stage.refuseSsh([4]);
+    await bob.reopen();
+    await current(bob);
+    stage.refuseSsh([]);
+    await bob.reopen();
+    const { change, nodes } = await current(bob);
+    expect(change?.state).toBe('running');
+    const name = `${nodes.find(({ hostId }) => hostId === bob.hostId(4))?.nodeId}-peer.pem`;
+    expect(readFileSync(keyFile(bob, name), 'utf8')).toBe(readFileSync(keyFile(ann, name), 'utf8'));
+  });
+
   story('the duties that the record names, and not a later revision that one host claims', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
