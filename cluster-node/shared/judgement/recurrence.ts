@@ -23,6 +23,7 @@ export interface Recurrence<T extends Trouble> {
   /** As seen in its last spell, with words that say how often. */
   readonly trouble: T;
   readonly beganMsAgo: number;
+  readonly spells: readonly Spell[];
   /** 0: it is there now. */
   readonly seenMsAgo: number;
 }
@@ -75,6 +76,7 @@ export class Recurrences<T extends Trouble> {
       return {
         trouble: reworded(kept.trouble, `${spells.length} times, for ${total} of ${span}`),
         beganMsAgo,
+        spells,
         seenMsAgo,
       };
     });

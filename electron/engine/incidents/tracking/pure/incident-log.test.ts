@@ -161,6 +161,17 @@ it('makes one incident of spells that are too short alone, from the first to the
   ]);
 });
 
+it('does not stretch a closed incident up to the short spells that the recordings show later', () => {
+  const short = [150, 160, 170].map((from): Spell => ['nodeCutOff', first, from, from + 2]);
+  const spells: Spell[] = [['nodeDown', first, 10, 36], ...short];
+  const log = watch(new IncidentLog(), spells, [0, 100]);
+  log.change((kept) => kept.merge(watch(new IncidentLog(), spells, [0, 500]).symptoms, 500_000));
+  expect(told(log)).toEqual([
+    '2 node-1 of orders lost contact with the leader on several occasions 149-172',
+    '1 node-1 of orders was down 10-36',
+  ]);
+});
+
 it('keeps an outage however often a minor problem recurs', () => {
   const spells: Spell[] = [
     ['noQuorum', orders, 10, 20],

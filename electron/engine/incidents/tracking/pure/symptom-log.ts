@@ -82,9 +82,11 @@ export class SymptomLog {
   }
 
   /** It opens a symptom at once, from its first spell that no other symptom has. */
-  #seeRecurring({ trouble, beganMsAgo }: Recurrence<Trouble>, atUnixMs: number): void {
+  #seeRecurring({ trouble, spells }: Recurrence<Trouble>, atUnixMs: number): void {
     if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
-    this.#see({ ...trouble, hasLastedMs: beganMsAgo }, atUnixMs, 0);
+    const freeFromUnixMs = this.#beginning(trouble, -Infinity);
+    const { fromMs = atUnixMs } = spells.find(({ toMs }) => toMs > freeFromUnixMs) ?? {};
+    this.#see({ ...trouble, hasLastedMs: atUnixMs - fromMs }, atUnixMs, 0);
   }
 
   #see({ hasLastedMs = 0, ...trouble }: Trouble, atUnixMs: number, lastsMs: number): void {
