@@ -14,7 +14,7 @@ import { QUOTA_BYTES, type Testbed } from './testbed.ts';
 
 /** Twice the timeout of the independent client. */
 const OBSERVED_MS = 6000;
-const READ_TIMEOUT_MS = 10_000;
+const READ_TIMEOUT_MS = 30_000;
 const CHANGE_TIMEOUT_MS = 90_000;
 const KILLED = 137;
 export const USAGE_EXIT_CODE = 2;

@@ -14,8 +14,12 @@ export function resultOf(trial: Trial) {
   const outcome = outcomeOf(trial);
   const times = contradictionsOf(trial);
   const hasFailed = times.failedMs > LONGEST_GREEN_MS;
+  // Crashes of one node in several trials add up to a series, which is an incident of its own.
+  const own = incidents.filter(
+    ({ crashes, beganAtUnixMs }) => !crashes || beganAtUnixMs >= trial.whole.fromUnixMs || incidents.length === 1,
+  );
   // The hosts share this machine, so commits can really be slow at any time. Certificates warn ahead.
-  const opened = incidents.filter(
+  const opened = own.filter(
     (one) => one.symptoms ?? (one.kind !== 'slowCommits' && one.kind !== 'certificates'),
   ).length;
   const wanted = kind?.opens ?? (hasFailed ? 1 : Math.min(1, opened));
