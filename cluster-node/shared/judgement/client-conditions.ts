@@ -7,6 +7,7 @@ import { apiServersIn, limitsIn } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
 import type { CauseName } from './causes/catalog.ts';
 import type { Demand } from './causes/description.ts';
+import { type RefusalKind, refusals } from './causes/refusals.ts';
 import { type Condition, type Occurrence, quoted, type Situation } from './condition.ts';
 import { largeHoldersIn } from './large-holders.ts';
 
@@ -17,6 +18,14 @@ const SCARCE: Partial<Record<ClientFinding['kind'], readonly Resource[]>> = {
   overloaded: ['watches', 'leases', 'bufferedBytes'],
   connectionLimit: ['connections'],
   closed: ['connections'],
+};
+
+/** The other kinds have several possible causes, which one moment cannot distinguish. */
+const ERRORS: Partial<Record<ClientFinding['kind'], RefusalKind>> = {
+  unauthenticated: 'unauthenticated',
+  denied: 'denied',
+  tooLarge: 'tooLarge',
+  connectionLimit: 'overLimit',
 };
 
 export const demandConditions = {
@@ -55,13 +64,14 @@ function limitsAt({ nodes }: Situation, { isHarmful }: { readonly isHarmful: boo
   });
 }
 
-export function signOfRefusal({ kind }: ClientFinding, now: Situation): Occurrence['sign'] {
-  if (kind === 'unauthenticated' || kind === 'denied')
-    return { name: 'clientsUnauthorized', details: { isDenied: kind === 'denied' } };
+export function signOfRefusal({ kind, failure }: ClientFinding, now: Situation): Occurrence['sign'] {
   const holder = largeHoldersIn(now).find(({ resource }) => SCARCE[kind]?.includes(resource));
   if (holder) return signOf('clientHoarding', holder, now);
-  if (kind === 'tooLarge') return signOf('requestRefused', { resource: 'requestSize' }, now);
-  return kind === 'connectionLimit' ? signOf('requestRefused', { resource: 'connections' }, now) : undefined;
+  const error = failure ?? ERRORS[kind];
+  const refusal = error && refusals[error];
+  if (!refusal || refusal.isCommon) return undefined;
+  const { cause, demand, step } = refusal;
+  return demand ? signOf(cause, demand, now) : { name: cause, details: { step } };
 }
 
 export function signOfQuota(now: Known) {

@@ -32,6 +32,7 @@ export const adviceOnLimit = (client: string | null): Step => [
 ];
 
 export function adviceOnDemand(demand: Demand = { resource: 'requests' }): Step {
+  if (demand.isConsole) return ['A console sent this load. Stop its drill, import or trial load.', ['showClients']];
   const [, setting] = resources[demand.resource];
   const more = setting ? provideMore(setting, demand) : [];
   const isApiServer = selectsApiServer(demand.client ?? '', demand.apiServers ?? []);

@@ -1,50 +1,97 @@
 /** The causes that lie in the behaviour of clients. */
 import { adviceOnDemand, adviceOnLimit } from './client-advice.ts';
-import type { CauseDescription } from './description.ts';
+import type { CauseDescription, Details } from './description.ts';
+
+const onClient = ({ step, demand, limit }: Details) =>
+  step ?? (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit));
 
 export const clientCauses = {
-  clientsLoad: { title: 'Client load', brief: () => 'heavy load from clients' },
+  clientsLoad: { title: 'Client load', brief: () => 'heavy load from clients', advice: onClient },
   quotaReached: {
     title: 'Quota reached',
     brief: () => 'quota reached',
     alarms: { memoryShort: 'had reached the quota' },
     advice: ({ demand = { resource: 'keys' } }) => adviceOnDemand(demand),
   },
-  clientHoarding: {
-    title: 'Resources held by a client',
-    brief: () => 'a client held too much',
-    advice: ({ demand }) => adviceOnDemand(demand),
+  clientHoarding: { title: 'Resources held by a client', brief: () => 'a client held too much', advice: onClient },
+  historyCompacted: {
+    title: 'History compacted too early',
+    brief: () => 'history compacted too early',
+    advice: onClient,
   },
-  historyCompacted: { title: 'History compacted too early', brief: () => 'history compacted too early' },
-  leasesRevoked: { title: 'Leases revoked by another client', brief: () => 'leases revoked by another client' },
-  clientNetwork: { title: 'Client connections unreliable', brief: () => 'faulty network to clients' },
-  keyContended: { title: 'Conflicting updates', brief: () => 'conflicting updates of a key' },
-  keysDeleted: { title: 'Keys deleted or expired', brief: () => 'keys deleted or expired' },
-  leasesExpired: { title: 'Leases renewed too late', brief: () => 'leases renewed too late' },
-  slowWatcher: { title: 'Watch read too slowly', brief: () => 'a client read too slowly' },
-  requestsAbandoned: { title: 'Client timeout too short', brief: () => 'a client gave up early' },
-  lockContended: { title: 'Lock contended', brief: () => 'too many waiters' },
-  lockHeld: { title: 'Lock not released', brief: () => 'a client kept a lock' },
+  leasesRevoked: {
+    title: 'Leases revoked by another client',
+    brief: () => 'leases revoked by another client',
+    advice: ({ demand }) =>
+      adviceOnDemand({ resource: 'requests', ...demand, fix: 'make it revoke only its own leases' }),
+  },
+  clientNetwork: {
+    title: 'Client connections unreliable',
+    brief: () => 'faulty network to clients',
+    advice: () => [
+      'Check the network between the clients and the hosts, including firewalls, proxies and load balancers. On a host, ss -ti shows which connections retransmit.',
+      ['showClients'],
+    ],
+  },
+  keyContended: {
+    title: 'Conflicting updates',
+    brief: () => 'conflicting updates of a key',
+    advice: () => [
+      'Make the clients read the key again and wait for a random time before they retry, or spread the updates over more keys.',
+      ['showClients'],
+    ],
+  },
+  keysDeleted: {
+    title: 'Keys deleted or expired',
+    brief: () => 'keys deleted or expired',
+    advice: () => [
+      'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again. You can undo a deletion from the list of changes.',
+      ['showClients'],
+    ],
+  },
+  leasesExpired: {
+    title: 'Leases renewed too late',
+    brief: () => 'leases renewed too late',
+    advice: () => [
+      'Give the leases a longer time to live, renew them more often, and check whether the client pauses.',
+      ['showClients'],
+    ],
+  },
+  slowWatcher: {
+    title: 'Watch read too slowly',
+    brief: () => 'a client read too slowly',
+    advice: () => [
+      'Make the client read its events faster or watch fewer keys, and check the bandwidth of its network.',
+      ['showClients'],
+    ],
+  },
+  requestsAbandoned: {
+    title: 'Client timeout too short',
+    brief: () => 'a client gave up early',
+    advice: () => [
+      "Raise the client's request timeout. If it is already long, check whether the client or its network is slow.",
+      ['showClients'],
+    ],
+  },
+  lockContended: {
+    title: 'Lock contended',
+    brief: () => 'too many waiters',
+    advice: () => ['Make the clients hold the lock for less time, or split it into several locks.', ['showClients']],
+  },
+  lockHeld: {
+    title: 'Lock not released',
+    brief: () => 'a client kept a lock',
+    advice: ({ who: client = 'the holder' }) => [
+      `Check whether ${client} is still making progress. A primary keeps its lock on purpose while a standby waits. If the client hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
+      ['showClients', { kind: 'revokeLeases', client }],
+    ],
+  },
   alarmActivated: {
     title: 'Alarm activated by a client',
     brief: () => 'alarm activated by a client',
     alarms: { activated: 'refused puts because of the alarm' },
     advice: () => ['Disarm the alarm, once you know who activated it and why.', ['disarmAlarms'], 'quota-reached'],
   },
-  clientsUnauthorized: {
-    title: 'Clients not authorized',
-    brief: () => 'clients not authorized',
-    advice: ({ isDenied }) => [
-      isDenied
-        ? "Create the client's user if it is missing, and make sure that one of its roles has permission for these keys."
-        : "Check the client's password, and make it log in again if its token has expired. If it has no user, create one or disable authentication.",
-      ['showClients'],
-      'clients-not-served',
-    ],
-  },
-  requestRefused: {
-    title: 'Requests refused',
-    brief: () => 'requests refused',
-    advice: ({ demand, limit }) => (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit)),
-  },
+  clientsUnauthorized: { title: 'Clients not authorized', brief: () => 'clients not authorized', advice: onClient },
+  requestRefused: { title: 'Requests refused', brief: () => 'requests refused', advice: onClient },
 } as const satisfies Record<string, CauseDescription>;

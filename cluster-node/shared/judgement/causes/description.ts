@@ -1,6 +1,7 @@
 /** What the catalog says about a cause, whoever has found it. */
 import type { Client } from '../../contract/clients/client-calls.ts';
 import type { Resource } from '../../contract/clients/holdings.ts';
+import type { PathState } from '../../contract/clients/probes.ts';
 import type { Capacities } from '../../contract/cluster/cluster-settings.ts';
 import type { RefusalReason } from '../../contract/cluster/link-flaws.ts';
 import type { AlarmKind } from '../../contract/common/alarms.ts';
@@ -11,7 +12,7 @@ import type { Runbook } from '../../contract/common/runbooks.ts';
 export type Places = Readonly<Record<'nodes' | 'hosts' | 'ports', string>>;
 
 export const nodeRemedies = ['startNode', 'restartNode', 'replaceNode', 'moveNode', 'showLog', 'showHost'] as const;
-type View = 'showStatus' | 'showPlan' | 'showClients' | 'checkHosts';
+type View = 'showStatus' | 'showPlan' | 'showClients' | 'showAccess' | 'checkHosts';
 type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms';
 /** Those of the console's remedies that the catalog and the conditions recommend. */
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
@@ -25,6 +26,7 @@ export interface Demand {
   /** The name that selects the responsible client in a limit. */
   readonly client?: string | undefined;
   readonly isLeak?: boolean;
+  readonly isConsole?: boolean;
   /** A rate that would end the problem. Missing or 0: only a block would. */
   readonly rate?: number;
   /** What to change in the client, as "make it …". */
@@ -52,13 +54,20 @@ export interface Details {
   readonly hangs?: 'alone' | 'inOutage' | undefined;
   /** The whole host lacks the resource, so a limit on the node is not the reason. */
   readonly isHostShort?: boolean;
-  /** The user is known, but lacks a permission. */
-  readonly isDenied?: boolean;
+  /** The process was working on one task, and not suspended. */
+  readonly isBusy?: boolean;
+  /** Nothing could be read from the host, so its own state is unknown. */
+  readonly isHostUnknown?: boolean;
+  readonly isOver?: boolean;
+  /** How probes of the client port fail. */
+  readonly probe?: PathState | undefined;
+  /** The step for the error that clients get; see refusals.ts. */
+  readonly step?: Step | undefined;
   readonly refusal?: RefusalReason | undefined;
-  readonly demand?: Demand;
+  readonly demand?: Demand | undefined;
   /** The name of the limit that refuses or delays requests. null: its name is unknown. */
   readonly limit?: string | null;
-  /** The operator who did it. */
+  /** The operator or client who did it. */
   readonly who?: string | undefined;
 }
 
@@ -71,8 +80,7 @@ export interface CauseDescription<Name = string> {
   readonly alarms?: Readonly<Partial<Record<AlarmKind, string>>>;
   /** If one of these causes is found at the same place and time, it is named instead. */
   readonly symptomOf?: readonly Name[];
-  /** Missing: only flight records show the cause, and its rule derives the advice from them. */
-  readonly advice?: (known: Places & Details) => Step;
+  readonly advice: (known: Places & Details) => Step;
   /** Replaces `advice` if several hosts have the cause at the same time. */
   readonly sharedAdvice?: (places: Places) => Step;
 }

@@ -73,8 +73,8 @@ export function commonEnds<Node extends Place>(links: readonly { ends: readonly 
 
 /** `members`: the whole cluster, because a check of hosts tests the links between them. */
 export function adviceOn({ name, nodes, details, isShared }: Diagnosis, members: readonly Place[] = nodes) {
-  const advise = catalog[name][isShared ? 'sharedAdvice' : 'advice'];
-  return adviceAt(nodes, advise && ((places) => advise({ ...places, ...details })), members);
+  const advise: CauseDescription['advice'] = (isShared && catalog[name].sharedAdvice) || catalog[name].advice;
+  return adviceAt(nodes, (places) => advise({ ...places, ...details }), members);
 }
 
 type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: string[] };
@@ -82,11 +82,11 @@ type PlacedRemedy = { kind: RemedyKind; node?: string; host?: string; hosts?: st
 /** Fills a step with the names of these nodes and their hosts. The remedies do not name the cluster. */
 export function adviceAt(nodes: readonly Place[], advise: CauseDescription['advice'], members = nodes) {
   const ports = distinct(nodes.flatMap(({ clientPort }) => clientPort?.toString() ?? []));
-  const [text, kinds = [], runbook] = advise?.({
+  const [text, kinds = [], runbook] = advise({
     nodes: listed(nodes.map(({ name }) => name)) || 'the node',
     hosts: listed(distinct(nodes.map(hostOf))) || 'the host',
     ports: ports.length > 0 ? `port ${listed(ports)}` : 'the client port',
-  }) ?? [''];
+  });
   const remedies = kinds.flatMap((kind): (ClientRemedy | PlacedRemedy)[] => {
     if (typeof kind !== 'string') return [kind];
     if (nodeRemedies.some((one) => one === kind))

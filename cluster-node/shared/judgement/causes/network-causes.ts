@@ -1,4 +1,5 @@
 /** The causes that lie on the path to a node. */
+import { adviceOnDemand } from './client-advice.ts';
 import type { CauseDescription } from './description.ts';
 
 /** These make connections fail just as a firewall does. */
@@ -82,28 +83,36 @@ export const networkCauses = {
     title: 'Link slow',
     brief: (nodes) => `slow network at ${nodes}`,
     symptomOf: ['cpuStarved', 'linkCut', 'linkLossy', 'largePacketsLost', 'packetsCorrupted'],
-    advice: () => [
-      'Check for traffic that saturates the link, a bandwidth limit, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
+    advice: ({ hosts, isHostUnknown }) => [
+      isHostUnknown
+        ? `Check the network of ${hosts} for a bandwidth limit, packet loss or traffic that saturates the link. If the network is healthy, check for a shortage of CPU or memory.`
+        : 'Check for traffic that saturates the link, a bandwidth limit, or a changed route. If only the leader is affected, fail over to another node. If the delay causes elections, raise the election timeout.',
       ['checkHosts'],
     ],
   },
   certificatesExpired: {
     title: 'Certificates expired',
     brief: () => 'certificates expired',
-    advice: () => [
-      "Replace the certificates, unless the hosts' clocks are wrong, and distribute the new client certificates. No data is lost.",
-      [],
-      'certificates-expired',
-    ],
+    advice: ({ step }) =>
+      step ?? [
+        "Replace the certificates, unless the hosts' clocks are wrong, and distribute the new client certificates. No data is lost.",
+        [],
+        'certificates-expired',
+      ],
   },
   clientPortBlocked: {
     title: 'Client port blocked',
     brief: (nodes) => `client port of ${nodes} blocked`,
     symptomOf: ['certificatesExpired', 'peerRefused', 'outOfDescriptors', 'cpuStarved', ...pathCauses],
-    advice: ({ hosts, ports }) => [
-      `Open ${ports} in the firewall of ${hosts}.`,
-      ['showHost', 'unwatchPorts'],
-      'clients-not-served',
-    ],
+    advice: ({ hosts, ports, probe, demand }) => {
+      const runbook = 'clients-not-served';
+      if (demand) return adviceOnDemand(demand);
+      if (probe === 'unresolved') return [`Fix name resolution for ${hosts} in DNS or in /etc/hosts.`, [], runbook];
+      if (probe === 'untrusted')
+        return [`Check the plan to see which files on ${hosts} differ, then apply it.`, ['showPlan']];
+      return probe === 'unanswered'
+        ? [`Check for a proxy or a filter in front of ${hosts}, and check the host's open file limit.`, [], runbook]
+        : [`Open ${ports} in the firewall of ${hosts}.`, ['showHost', 'unwatchPorts'], runbook];
+    },
   },
 } as const satisfies Record<string, CauseDescription>;

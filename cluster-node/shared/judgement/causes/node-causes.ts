@@ -19,7 +19,10 @@ export const nodeCauses = {
   faultInjected: {
     title: 'Fault injected',
     brief: () => 'injected fault',
-    advice: () => ['Heal the injected fault, or wait until it expires.', ['healFaults']],
+    advice: ({ isOver }) =>
+      isOver
+        ? ['The fault has ended. No action is needed if the cluster is healthy.', ['showStatus']]
+        : ['Heal the injected fault, or wait until it expires.', ['healFaults']],
   },
   hostRestarted: {
     title: 'Host restarted',
@@ -152,13 +155,15 @@ export const nodeCauses = {
     title: 'Process paused',
     brief: (nodes) => `${nodes} frozen`,
     exits: { watchdog: 'froze until the watchdog terminated it' },
-    advice: ({ nodes, hosts, isDown }) =>
-      isDown
-        ? [`Restart ${nodes}, unless a CPU or memory limit is the cause.`, ['restartNode']]
-        : [
-            `Find out what is suspending processes on ${hosts}: a signal, a CPU or memory limit, swapping, or a pause or migration of the machine.`,
-            ['showLog'],
-          ],
+    advice: ({ nodes, hosts, isDown, isBusy }) => {
+      if (isDown) return [`Restart ${nodes}, unless a CPU or memory limit is the cause.`, ['restartNode']];
+      return [
+        isBusy
+          ? `Check what ${nodes} was doing at that time, such as a compaction or a large request.`
+          : `Find out what is suspending processes on ${hosts}: a signal, a CPU or memory limit, swapping, or a pause or migration of the machine.`,
+        ['showLog'],
+      ];
+    },
   },
   slowDisk: {
     title: 'Disk slow',
@@ -214,7 +219,18 @@ export const nodeCauses = {
     brief: () => 'majority of nodes gone',
     advice: () => ['Bring back enough nodes to form a majority.', [], 'no-quorum'],
   },
-  unheard: { title: 'Silent for an unknown reason', brief: (nodes) => `${nodes} silent, reason unknown` },
+  unheard: {
+    title: 'Silent for an unknown reason',
+    brief: (nodes) => `${nodes} silent, reason unknown`,
+    advice: ({ nodes, hosts, isHostUnknown }) =>
+      isHostUnknown
+        ? [
+            `Check that ${hosts} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${nodes}.`,
+            [],
+            'disk-or-host-dead',
+          ]
+        : [`${hosts} responds. Read the log of ${nodes}, and check its data disk.`, ['showLog']],
+  },
   alarmRaised: {
     title: 'Another alarm',
     brief: (nodes) => `alarm on ${nodes}`,

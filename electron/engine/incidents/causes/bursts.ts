@@ -1,6 +1,5 @@
 /** A client that does not read its responses looks like a short burst of load, until its buffers are full. */
 import type { Period } from '../../../contract/period.ts';
-import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { Named } from './cause.ts';
 import { contains, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
@@ -10,7 +9,7 @@ const STILL_FULL_MS = 12_000;
 
 /** Full buffers replace the burst that filled them. They explain only an effect that the burst would have explained. */
 export function withBurstsFolded(all: readonly Named[], effect: Period | null): Named[] {
-  const holders = all.filter(({ bufferHolder }) => bufferHolder !== undefined);
+  const holders = all.filter(({ details }) => details?.demand?.resource === 'bufferedBytes');
   const holderOf = (one: Named) => {
     const reach = widened(one, NEAR_MS);
     if (one.name !== 'clientsLoad' || (effect !== null && !contains(reach, effect))) return undefined;
@@ -20,7 +19,7 @@ export function withBurstsFolded(all: readonly Named[], effect: Period | null): 
         one.fromUnixMs - held.fromUnixMs < STILL_FULL_MS &&
         held.toUnixMs - one.toUnixMs >= STILL_FULL_MS &&
         (effect === null || overlap(held, effect)) &&
-        asNextStep(one.advice).remedies?.some(({ client }) => client === held.bufferHolder),
+        one.details?.demand?.client === held.details?.demand?.client,
     );
   };
   const bursts = Map.groupBy(all, holderOf);

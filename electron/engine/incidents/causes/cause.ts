@@ -46,13 +46,13 @@ export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
   readonly strength?: Strength;
   /** It is an injected fault. */
   readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
-  /** The client whose requests and responses filled the buffers. */
-  readonly bufferHolder?: string;
   /** It stands for a burst of load as well, so it can explain an effect despite `explainsNothing`. */
   readonly includesLoad?: true;
   /** More exact than the cause's `brief`, the longest first. */
   readonly briefs?: readonly string[];
-  /** Replaces the catalog's advice, if the records show more, such as the responsible client. It need not name the cluster. */
+  /** The nodes that the advice is about, if they differ from those that are blamed. */
+  readonly adviceFor?: readonly NodeFacts[];
+  /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
   /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
   readonly harm?: { readonly text: string; readonly weight: number };
@@ -68,11 +68,11 @@ export interface Cause {
   /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
   readonly needsFineSamples?: true;
   /** Every occurrence in the records, also outside of the period. */
-  find(facts: IndexedFacts): Found[];
+  find(facts: IndexedFacts, name: CauseName): Found[];
   /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
   isFoundAsAnother?(facts: IndexedFacts): boolean;
   /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
-  sign?(facts: IndexedFacts): string | null;
+  sign?(facts: IndexedFacts, name: CauseName): string | null;
   /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
   against(facts: IndexedFacts): string | null;
 }

@@ -6,7 +6,6 @@ import {
   causeOfAlarm,
   causeOfExit,
 } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
-import type { Remedy } from '../../../contract/remedies.ts';
 import { adviceOnError, errorInWords, withSystemError } from '../../monitoring/status/system-errors.ts';
 import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { Absence } from './absences.ts';
@@ -20,8 +19,6 @@ const mendError = ({ name, hostName }: NodeFacts, erred: Erred) =>
 
 const exitOf = ({ exitReason = 'unknown' }: Absence) => catalog[causeOfExit({ exitReason })].exits?.[exitReason];
 const causeOf = (absence: Absence) => (absence.way === 'failed' ? causeOfExit(absence) : absence.way);
-
-export const showLog = ({ name }: NodeFacts): Remedy => ({ kind: 'showLog', node: name });
 
 /** `kinds`: the operations that end a node with this cause. */
 export function endings(facts: IndexedFacts, cause: CauseName, kinds: readonly string[] = []): Found[] {

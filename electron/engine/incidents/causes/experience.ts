@@ -10,13 +10,11 @@ import { ranked } from '../../../../cluster-node/shared/contract/clients/traffic
 import type { ClientExperience } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { trafficIn } from './culprits.ts';
-import type { IndexedFacts, Sample } from './facts.ts';
+import { type IndexedFacts, repeatedIn, RETRY_MS, type Sample } from './facts.ts';
 import { mainSource } from './load-source.ts';
-import { during, endingAt, episodesOf, lengthOf, periodOf } from './periods.ts';
+import { during, endingAt, lengthOf, periodOf } from './periods.ts';
 import { type Figure, highest, total } from './statistics.ts';
 
-/** Clients back off between attempts, and so does TCP. */
-const RETRY_MS = 10_000;
 /** Less also happens in a healthy cluster, such as when a client restarts. */
 const LASTING = { count: 5, ms: 8000, samples: 3 };
 const BASELINE_MS = 15_000;
@@ -48,13 +46,10 @@ export function rateIn({ nodes }: IndexedFacts, period: Period, figure: Figure<S
 export const justBefore = ({ fromUnixMs }: Period) => endingAt(fromUnixMs - 1, BASELINE_MS);
 
 /** The episodes in which the nodes kept counting something. */
-export function lastingIn({ nodes }: IndexedFacts, figure: Figure<Sample>, gapMs = RETRY_MS) {
-  return episodesOf(
-    nodes.flatMap(({ samples }) => samples.filter(figure)),
-    gapMs,
-  )
-    .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
-    .filter((one) => one.count >= LASTING.count && lengthOf(one) >= LASTING.ms && one.parts.length >= LASTING.samples);
+export function lastingIn(facts: IndexedFacts, figure: Figure<Sample>, gapMs = RETRY_MS) {
+  return repeatedIn(facts, figure, gapMs).filter(
+    (one) => one.count >= LASTING.count && lengthOf(one) >= LASTING.ms && one.parts.length >= LASTING.samples,
+  );
 }
 
 /** For something that also happens in normal operation: the episodes in which it was far more frequent than before. */

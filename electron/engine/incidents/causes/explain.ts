@@ -11,6 +11,7 @@ import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
 import { type Effect, effectInWords, effectsOf } from './effect.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, type Sample, wasAway } from './facts.ts';
+import { detailsOf } from './load-source.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
@@ -210,9 +211,11 @@ const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {
   return [...causes].flatMap(([name, cause]) => {
-    const all = cause.find(facts).map((one) => ({ ...one, name, cause }));
+    const all = cause.find(facts, name).map((one) => ({ ...one, name, cause }));
     const diagnosisOf = (one: Omit<Named, 'advice'>) =>
-      diagnose(one, () => all.filter((other) => sharedMs(one, other) > lengthOf(one) / 2));
+      diagnose({ name, nodes: one.adviceFor ?? one.nodes, details: detailsOf(facts, one) }, () =>
+        all.filter((other) => sharedMs(one, other) > lengthOf(one) / 2),
+      );
     return all
       .filter((one) => overlap(one, facts))
       .map((one) => ({ ...one, advice: one.advice ?? adviceOn(diagnosisOf(one), facts.nodes) }));

@@ -1,14 +1,14 @@
 /** The facts, indexed for the rules. */
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Absence, absencesOf, standstillOf } from './absences.ts';
 import { type AlarmPeriod, alarmsOf } from './alarms.ts';
 import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';
-import { type Figure, highest, lowest, median } from './statistics.ts';
+import { type Figure, highest, lowest, median, total } from './statistics.ts';
 import { type Times, timeTeller } from './words.ts';
 
 export type Sample = RecordedSample & Period;
@@ -50,6 +50,10 @@ const INCIDENT_DOUBT_MS = 2000;
 /** A starved node writes its flight record late, so the end of the record is not the end of the problem. */
 const STARVED_LAG_MS = 30_000;
 const STANDS_OUT_RATIO = 4;
+/** Clients back off between attempts, and so does TCP. */
+export const RETRY_MS = 10_000;
+/** Fewer are a slip, such as a mistyped password. */
+const MIN_REPEATS = 3;
 
 export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedFacts {
   const read = { fromUnixMs: facts.fromUnixMs - BEFORE_MS, toUnixMs: facts.toUnixMs + AFTER_MS };
@@ -162,4 +166,12 @@ export function actAt(
   return indexed.acts.find(
     (act) => kinds.includes(act.kind) && (act.nodeId ?? node.nodeId) === node.nodeId && overlap(act, moment),
   );
+}
+
+/** The episodes in which the nodes counted something repeatedly. */
+export function repeatedIn({ nodes }: IndexedFacts, figure: Figure<Sample>, gapMs = RETRY_MS) {
+  const counting = nodes.flatMap(({ samples }) => samples.filter(figure));
+  return episodesOf(counting, gapMs)
+    .map((episode) => ({ ...episode, count: total(episode.parts, figure) }))
+    .filter(({ count }) => count >= MIN_REPEATS);
 }

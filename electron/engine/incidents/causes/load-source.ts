@@ -8,11 +8,9 @@ import {
   type Usage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { OTHER_ADDRESSES, rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { adviceOnDemand } from '../../../../cluster-node/shared/judgement/causes/client-advice.ts';
 import type { Demand } from '../../../../cluster-node/shared/judgement/causes/description.ts';
-import { adviceAt } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../contract/period.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { Found } from './cause.ts';
 import { trafficIn } from './culprits.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { endingAt, lengthOf } from './periods.ts';
@@ -116,24 +114,20 @@ export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): 
 }
 
 /** Adds what the records know about the cluster and its clients. */
-export function adviceForDemand({ nodes, settings }: IndexedFacts, demand: Demand): Advice {
-  const holdings = nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
+export function detailsOf(facts: IndexedFacts, found: Found): Found['details'] {
+  const { details } = found;
+  if (!details?.demand) return details;
+  const holdings = facts.nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
   const apiServers = holdings.filter(({ isKubernetes }) => isKubernetes);
-  return adviceAt([], () => adviceOnDemand({ ...demand, settings, apiServers }));
+  return { ...details, demand: { ...details.demand, settings: facts.settings, apiServers } };
 }
 
-/** A tenth of the rate at which it was served. */
-export function adviceToLimit(
-  facts: IndexedFacts,
-  source: Source | null,
-  { period, fix }: { period: Period; fix: Demand['fix'] },
-): Advice {
-  if (source === null) return adviceForDemand(facts, { resource: 'requests', fix });
-  if (source.rows.some(isConsole))
-    return advice('A console sent this load. Stop its drill, import or trial load.', { kind: 'showClients' });
+/** The rate is a tenth of that at which it was served. */
+export function demandOf(source: Source | null, period: Period, fix: Demand['fix']): Demand {
+  if (source === null) return { resource: 'requests', fix };
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / lengthOf(period);
   // A few costly requests are ended only by a block.
   const rate =
     requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
-  return adviceForDemand(facts, { resource: 'requests', client: source.name, rate, fix });
+  return { resource: 'requests', client: source.name, isConsole: source.rows.some(isConsole), rate, fix };
 }

@@ -6,22 +6,26 @@ import {
   handshakeRefusals,
   isConsole,
   totalOf,
+  type Usage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { BROKEN_AFTER_MS, type PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { pathStateOf } from '../../../../cluster-node/shared/contract/clients/serving.ts';
+import { rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
+import {
+  type Refusal,
+  type RefusalKind,
+  refusals,
+  spareHandshakes,
+} from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../contract/period.ts';
-import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
 import { isBacklog } from './backlog.ts';
-import { type Found, inChart, nodeSeries, weights } from './cause.ts';
+import { type Cause, type Found, inChart, nodeSeries, weights } from './cause.ts';
 import { culpritOf, trafficIn } from './culprits.ts';
-import { type IndexedFacts, isCurrent, type NodeFacts, type Sample } from './facts.ts';
-import { during, episodesOf, lengthOf, periodOf, widened } from './periods.ts';
-import { total } from './statistics.ts';
-import { times } from './words.ts';
+import { type IndexedFacts, isCurrent, type NodeFacts, repeatedIn, type Sample } from './facts.ts';
 import {
   admittedCalls,
-  adviceToLimit,
+  demandOf,
   fixForMethod,
   mainSource,
   requestRate,
@@ -29,12 +33,10 @@ import {
   sourceOfRise,
   withUnlisted,
 } from './load-source.ts';
-import { rankings } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { during, lengthOf, periodOf, widened } from './periods.ts';
+import { total } from './statistics.ts';
+import { times } from './words.ts';
 
-/** Clients wait between their attempts. */
-export const RETRY_MS = 10_000;
-/** Fewer are a slip, such as a mistyped password. */
-export const LEAST_REFUSALS = 3;
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
 /** A client that transfers this much may overload a node with few requests. */
@@ -43,107 +45,89 @@ const COMMON = { refusals: 8, ms: 8000 };
 /** If clients were served in a smaller share of the time, all of them were refused. */
 const SERVED_RATIO = 0.25;
 
-export type Refusal = ({ readonly call: CallOutcome } | { readonly handshake: HandshakeRefusal }) & {
-  /** Follows "… was refused 70 times". */
-  readonly why: string;
-  readonly advice: Advice;
-  /** Counts only some of the refusals with this outcome. */
-  readonly countIn?: (sample: Sample) => number;
-  /** If the refused client floods the nodes, it should be limited, and then this should be done. */
-  readonly fix?: string;
-  /** It also happens on a good day, so it counts only if one client meets it for some time. */
-  readonly isCommon?: true;
-  readonly symptomOf?: readonly CauseName[];
-};
+const isHandshake = (kind: RefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
 
-export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
-  const isCall = 'call' in refusal;
-  const countIn = (sample: Sample) =>
-    refusal.countIn?.(sample) ??
-    sample[isCall ? (`${refusal.call}Calls` as const) : (`${refusal.handshake}Handshakes` as const)];
-  const counted = isCall ? callOutcomes[refusal.call].text : handshakeRefusals[refusal.handshake].text;
-  const refusing = facts.nodes.flatMap(({ samples }) => samples.filter(countIn));
-  return episodesOf(refusing, RETRY_MS)
-    .filter(({ parts }) => total(parts, countIn) >= LEAST_REFUSALS)
-    .flatMap((episode) => {
-      const traffic = trafficIn(facts.nodes, episode);
-      const { who: mostRefused, what } = culpritOf(traffic, (row) => {
-        if (isCall) return row.calls[refusal.call] ?? 0;
-        return 'refusedHandshakes' in row ? (row.refusedHandshakes[refusal.handshake] ?? 0) : 0;
-      });
-      const isVictim = isCall && refusal.call === 'overloaded' && isBacklog(facts, episode);
-      const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, refusal.call) : null;
-      const who = flooder?.name ?? mostRefused;
-      const count = total(episode.parts, countIn);
-      const isLasting =
-        count >= COMMON.refusals && total(episode.parts, lengthOf) >= Math.max(COMMON.ms, lengthOf(episode) / 2);
-      if (refusal.isCommon && (who === null || !isLasting)) return [];
-      const isEveryone = !wereOthersServed(facts, episode);
-      const isHarmless =
-        !isCall &&
-        refusal.handshake === 'aborted' &&
-        !isEveryone &&
-        traffic.clients.every(
-          (client) => spareHandshakes(client, traffic.clients) === (client.refusedHandshakes.aborted ?? 0),
-        );
-      const fix = fixForMethod(traffic, ({ calls }) => (isCall ? (calls[refusal.call] ?? 0) : 0)) ?? refusal.fix;
-      const refused = `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}`;
-      return {
-        ...periodOf(episode),
-        nodes: [],
-        ...(isHarmless
-          ? {
-              text: `${who} aborted its handshake ${times(count)}`,
-              remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
-              briefs: ['handshakes aborted'],
-              advice: joined([
-                advice('This matters only if a client at that address reports TLS errors.'),
-                refusal.advice,
-              ]),
-            }
-          : {
-              text: `${refused}${what}`,
-              remark: refusal.why,
-              harm: isEveryone
-                ? { text: 'No client was served', weight: weights.allClients }
-                : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
-              advice: joined([
-                flooder && fix ? adviceToLimit(facts, flooder, { period: episode, fix }) : refusal.advice,
-                advice('See the client list for the errors.', { kind: 'showClients' }),
-              ]),
-            }),
-        evidence: facts.nodes.flatMap((node) => {
-          const own = total(during(node.samples, episode), countIn);
-          const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
-          return own === 0 ? [] : inChart(episode, series, `${node.name} counted "${counted}" ${times(own)}.`);
-        }),
-        symptomOf: refusal.symptomOf ?? [],
-      };
+function refusalsFor(cause: CauseName) {
+  const all = Object.entries(refusals) as [RefusalKind, Refusal][];
+  return all.filter(([, refusal]) => refusal.cause === cause);
+}
+
+function refusedIn(sample: Sample, kind: RefusalKind): number | null {
+  if (kind === 'oversizedTransaction') return sample.oversizedTransactions;
+  if (kind === 'rejected') return (sample.rejectedCalls ?? 0) - (sample.oversizedTransactions ?? 0);
+  return isHandshake(kind) ? sample[`${kind}Handshakes`] : sample[`${kind}Calls`];
+}
+
+export const turnedAway: Cause['find'] = (facts, cause) =>
+  refusalsFor(cause).flatMap(([kind, refusal]) => findRefusals(facts, kind, refusal));
+
+/** `what` names what was refused. */
+export function signOfRefusals({ samples }: IndexedFacts, cause: CauseName, what: string): string | null {
+  const count = total(refusalsFor(cause), ([kind, { isCommon }]) =>
+    isCommon ? 0 : total(samples, (sample) => refusedIn(sample, kind)),
+  );
+  return count > 0 ? `the nodes refused ${what} ${times(count)}` : null;
+}
+
+function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: Refusal): Found[] {
+  const { why, demand, step, flood, isCommon, symptomOf } = refusal;
+  const outcome = kind === 'oversizedTransaction' ? 'rejected' : kind;
+  const isCall = !isHandshake(outcome);
+  const counted = isCall ? callOutcomes[outcome].text : handshakeRefusals[outcome].text;
+  const countIn = (sample: Sample) => refusedIn(sample, kind);
+  const countOf = (row: Usage & Partial<Client>) =>
+    (isCall ? row.calls[outcome] : row.refusedHandshakes?.[outcome]) ?? 0;
+  return repeatedIn(facts, countIn).flatMap(({ count, ...episode }) => {
+    const traffic = trafficIn(facts.nodes, episode);
+    const { who: mostRefused, what } = culpritOf(traffic, countOf);
+    const isVictim = kind === 'overloaded' && isBacklog(facts, episode);
+    const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
+    const who = flooder?.name ?? mostRefused;
+    const isLasting =
+      count >= COMMON.refusals && total(episode.parts, lengthOf) >= Math.max(COMMON.ms, lengthOf(episode) / 2);
+    if (isCommon && (who === null || !isLasting)) return [];
+    const isEveryone = !wereOthersServed(facts, episode);
+    const isSpare =
+      kind === 'aborted' && !isEveryone && traffic.clients.filter(countOf).every((one) => gotThrough(one, traffic));
+    const fix = fixForMethod(traffic, countOf) ?? flood?.fix;
+    const evidence = facts.nodes.flatMap((node) => {
+      const own = total(during(node.samples, episode), countIn);
+      const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
+      return own === 0 ? [] : inChart(episode, series, `${node.name} counted "${counted}" ${times(own)}.`);
     });
+    const found = { ...periodOf(episode), nodes: [], evidence, symptomOf };
+    if (isSpare) return { ...found, ...spareHandshakes, text: `${who} aborted its handshake ${times(count)}` };
+    return {
+      ...found,
+      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}${what}`,
+      remark: why,
+      harm: isEveryone
+        ? { text: 'No client was served', weight: weights.allClients }
+        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
+      details: flooder && (fix || flood) ? { demand: demandOf(flooder, episode, fix) } : { demand, step },
+    };
+  });
 }
 
 /** The application that was refused most, if its own requests account for that. */
 function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): Source | null {
   const { clients, methods } = withUnlisted(trafficIn(nodes, period));
-  const refusals = ({ calls }: Client) => calls[outcome] ?? 0;
+  const refused = ({ calls }: Client) => calls[outcome] ?? 0;
   const rate = (rows: readonly Client[], by: (row: Client) => number) => (total(rows, by) * 1000) / lengthOf(period);
   const busiest = mainSource(clients, admittedCalls, total(methods, admittedCalls));
   if (busiest === null || requestRate(busiest, period) < FLOOD_RATE) return null;
-  if (total(busiest.rows, refusals) <= total(clients, refusals) / 2) return null;
+  if (total(busiest.rows, refused) <= total(clients, refused) / 2) return null;
   const hasRisen = sourceOfRise(nodes, period, admittedCalls)?.name === busiest.name;
-  if (outcome !== 'overloaded') return hasRisen || rate(busiest.rows, refusals) >= FLOOD_RATE ? busiest : null;
+  if (outcome !== 'overloaded') return hasRisen || rate(busiest.rows, refused) >= FLOOD_RATE ? busiest : null;
   const ownBytes = rate(busiest.rows, rankings.bytes);
   const areOthersHeavier = rate(clients, rankings.bytes) - ownBytes > Math.max(ownBytes, HEAVY_BYTES_PER_SECOND);
   return hasRisen && !areOthersHeavier ? busiest : null;
 }
 
-type Client = ReturnType<typeof trafficIn>['clients'][number];
+type Client = Traffic['clients'][number];
 
-/** The handshakes that a client broke off while calls from its address came through. */
-function spareHandshakes({ address, refusedHandshakes }: Client, all: readonly Client[]): number {
-  const isThrough = all.some((one) => one.address === address && !isConsole(one) && totalOf(one.calls) > 0);
-  return isThrough ? (refusedHandshakes.aborted ?? 0) : 0;
-}
+const gotThrough = ({ address }: Client, { clients }: Traffic) =>
+  clients.some((one) => one.address === address && !isConsole(one) && totalOf(one.calls) > 0);
 
 function wereOthersServed({ nodes }: IndexedFacts, period: Period): boolean {
   // The first and the last second have calls from before and after.

@@ -21,7 +21,7 @@ export function considered(facts: IndexedFacts, found: readonly Named[], period:
   const open: { title: string; sign: string | null }[] = [];
   for (const [cause, rule] of causes) {
     if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
-    const sign = rule.sign?.(facts) ?? null;
+    const sign = rule.sign?.(facts, cause) ?? null;
     const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);
     if (text === null) open.push({ title: `"${rule.title}"`, sign });
     else ruledOut.push({ cause, title: rule.title, text });

@@ -1,11 +1,9 @@
 /** Signs that keep a cause from being ruled out. Their limits are those of the status and of the nodes' logs. */
-import type { nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostFinding } from '../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { IndexedFacts, Sample } from './facts.ts';
 import { during } from './periods.ts';
-import { type Figure, highest, total } from './statistics.ts';
-import { times } from './words.ts';
+import { type Figure, highest } from './statistics.ts';
 
 /** Names the node with the highest value in the period, if that reaches the limit. `say` follows the name. */
 export function signAbove(
@@ -17,16 +15,6 @@ export function signAbove(
     .map(({ name, samples }) => ({ name, value: highest(during(samples, facts), figure) ?? 0 }))
     .sort((a, b) => b.value - a.value);
   return worst && worst.value >= limit ? `${worst.name} ${say(worst.value)}` : null;
-}
-
-/** `what` names what the figures count. */
-export function signInCounts(
-  facts: IndexedFacts,
-  figures: readonly (keyof typeof nodeFigures)[],
-  what: string,
-): string | null {
-  const count = total(facts.samples, (sample) => total(figures, (name) => sample[name]));
-  return count > 0 ? `the nodes refused ${what} ${times(count)}` : null;
 }
 
 /** A problem that a node had found in these parts of its host. */

@@ -8,25 +8,13 @@ import { type Cause, type Found, inJournal } from '../cause.ts';
 import type { IndexedFacts, NodeFacts } from '../facts.ts';
 import { flawsOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf } from '../periods.ts';
-import { cannotConnect, ifCounted, probesOf, sinceFirstFailure, turnedAway } from '../refusals.ts';
-import { signInCounts } from '../signs.ts';
-
-const runbook = { kind: 'readRunbook', runbook: 'certificates-expired' } as const;
+import { cannotConnect, ifCounted, probesOf, signOfRefusals, sinceFirstFailure, turnedAway } from '../refusals.ts';
 
 export const certificatesExpired: Cause = {
   explainsNothing: true,
-  find: (facts) => [
-    ...ofCluster(facts),
-    ...turnedAway(facts, {
-      handshake: 'expired',
-      why: 'the certificate had expired',
-      advice: advice("Issue a valid certificate to the client, and check the clock of the node's host.", runbook),
-      symptomOf: ['certificatesExpired'],
-    }),
-  ],
-  sign: (facts) =>
-    signInCounts(facts, ['expiredHandshakes'], 'an out-of-date certificate') ??
-    signOfFlaw(facts, (flaw) => flaw === 'expired'),
+  find: (facts, name) => [...ofCluster(facts), ...turnedAway(facts, name)],
+  sign: (facts, name) =>
+    signOfRefusals(facts, name, 'an out-of-date certificate') ?? signOfFlaw(facts, (flaw) => flaw === 'expired'),
   against: (facts) => ifCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
 };
 
@@ -54,6 +42,7 @@ function ofCluster(facts: IndexedFacts): Found[] {
       ),
     ];
   });
+  const step = adviceOn({ name: 'certificatesExpired', nodes: [] });
   return episodesOf(proofs).map((episode) => {
     const isAll = facts.nodes.every(
       (node) => node.problem !== null || episode.parts.some((part) => part.node === node),
@@ -67,11 +56,7 @@ function ofCluster(facts: IndexedFacts): Found[] {
       // A host whose clock is wrong finds valid certificates out of date.
       symptomOf: hadWrongClock(facts) ? ['peerRefused'] : [],
       evidence: episode.parts.map((part) => inJournal(part, part.node, part.text)),
-      advice: advice(
-        adviceOn({ name: 'certificatesExpired', nodes: [] }).text,
-        wayToRenew(facts.clusterName, facts.keys),
-        runbook,
-      ),
+      advice: advice(step.text, wayToRenew(facts.clusterName, facts.keys), ...step.remedies),
     };
   });
 }

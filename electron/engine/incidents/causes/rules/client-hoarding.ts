@@ -4,7 +4,6 @@ import { backlogTestFor } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
 import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
-import { adviceForDemand } from '../load-source.ts';
 import { during, episodesOf, overlap, periodOf } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { times } from '../words.ts';
@@ -36,10 +35,7 @@ export const clientHoarding: Cause = {
             ...period,
             nodes: [],
             text: `the client ${excess.client} held ${formatHeld(excess)}`,
-            ...(resource === 'bufferedBytes' && {
-              briefs: ['a client kept the buffers full'],
-              bufferHolder: excess.client,
-            }),
+            ...(resource === 'bufferedBytes' && { briefs: ['a client kept the buffers full'] }),
             remark: refused > 0 ? `${what} were refused ${times(refused)} because of resource limits` : undefined,
             ...(refused > 0 && { harm: { text: `Some ${what} failed`, weight: weights.oneClient } }),
             evidence: [
@@ -49,7 +45,7 @@ export const clientHoarding: Cause = {
                 `${formatHeld(excess)} used a large part of ${resource === 'leases' ? 'the quota' : "a node's capacity"}.`,
               ),
             ],
-            advice: adviceForDemand(facts, excess),
+            details: { demand: excess },
           }));
       }),
     );

@@ -2,7 +2,6 @@
 import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { conflictsIn } from '../conflicts.ts';
 import { trafficIn } from '../culprits.ts';
@@ -31,7 +30,6 @@ interface Trouble {
   /** What the kinds count, in the plural. */
   readonly counted: string;
   readonly effect: string;
-  readonly nextStep: string;
   /** Says what happened. null: the rise is harmless, or has another cause. */
   readonly describe: (facts: IndexedFacts, rise: Rise) => string | null;
   readonly symptomOf?: Found['symptomOf'];
@@ -50,7 +48,7 @@ const SLOW_CLUSTER = [
   'clientNetwork',
 ] as const;
 
-function ruleFor({ kinds, counted, effect, nextStep, describe, symptomOf = [] }: Trouble): Cause {
+function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble): Cause {
   const countIn = (sample: Sample) => total(kinds, (kind) => sample[kind]);
   return {
     explainsNothing: true,
@@ -69,7 +67,6 @@ function ruleFor({ kinds, counted, effect, nextStep, describe, symptomOf = [] }:
             evidence: [
               inChart(rise, nodeSeries(facts.nodes, 'callsPerSecond'), `The nodes counted ${rise.count} ${counted}.`),
             ],
-            advice: advice(nextStep, { kind: 'showClients' }),
             symptomOf: [...SLOW_CLUSTER, ...symptomOf, ...(hasSlowed(facts, rise) ? (['cpuStarved'] as const) : [])],
           };
         }),
@@ -95,8 +92,6 @@ export const clientNetwork: Cause = {
     kinds: ['tcpRetransmits', 'brokenConnections'],
     counted: 'TCP retransmissions or broken client connections',
     effect: 'Some requests were delayed or lost',
-    nextStep:
-      'Check the network between the clients and the hosts, including firewalls, proxies and load balancers. On a host, ss -ti shows which connections retransmit.',
     symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
     describe: (facts, rise) => {
       const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
@@ -120,8 +115,6 @@ export const requestsAbandoned = ruleFor({
   kinds: ['abandonedCalls'],
   counted: 'abandoned requests',
   effect: 'Some requests were abandoned',
-  nextStep:
-    "Raise the client's request timeout. If it is already long, check whether the client or its network is slow.",
   symptomOf: ['clientsLoad', 'requestRefused'],
   describe: (facts, rise) => {
     const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
@@ -138,8 +131,6 @@ export const keyContended = ruleFor({
   kinds: ['failedComparisons'],
   counted: 'failed comparisons',
   effect: 'Conditional writes kept failing',
-  nextStep:
-    'Make the clients read the key again and wait for a random time before they retry, or spread the updates over more keys.',
   describe: (facts, rise) => {
     const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
     const { prefixes, methods } = trafficIn(facts.nodes, rise);
@@ -158,8 +149,6 @@ export const keysDeleted = ruleFor({
   kinds: ['emptyReads'],
   counted: 'reads that found no key',
   effect: 'Reads found no key',
-  nextStep:
-    'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again. You can undo a deletion from the list of changes.',
   describe: (facts, rise) => {
     const onset = widened(endingAt(rise.fromUnixMs, 0), NOTICE_MS);
     const isRead = ({ prefix }: { prefix: string | null }) =>
@@ -187,7 +176,6 @@ export const leasesExpired = ruleFor({
   kinds: ['expiredLeases'],
   counted: 'expired leases with keys',
   effect: 'Some clients lost their leases',
-  nextStep: 'Give the leases a longer time to live, renew them more often, and check whether the client pauses.',
   symptomOf: ['clientsLoad'],
   describe: (facts, rise) => {
     const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(identityOf));
@@ -204,7 +192,6 @@ export const lockContended = ruleFor({
   kinds: ['abandonedLockWaits'],
   counted: 'abandoned waits for a lock',
   effect: 'Some clients could not acquire a lock',
-  nextStep: 'Make the clients hold the lock for less time, or split it into several locks.',
   symptomOf: ['lockHeld'],
   describe: (_, { who, under, count }) => `${who} gave up ${times(count)} in the queue of a lock${under}`,
 });
@@ -213,7 +200,6 @@ export const slowWatcher = ruleFor({
   kinds: ['watchLagSeconds'],
   counted: 'seconds in which a watch stream was behind',
   effect: 'Some watches fell behind',
-  nextStep: 'Make the client read its events faster or watch fewer keys, and check the bandwidth of its network.',
   symptomOf: ['clientsLoad', 'clientHoarding'],
   describe: (_, { who }) => `${who} read watch events more slowly than they were written`,
 });

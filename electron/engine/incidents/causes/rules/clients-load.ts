@@ -1,10 +1,12 @@
 /** Clients asked for far more than usual, or for costly reads, and commits slowed down meanwhile. */
+import { callsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   clientKey,
   clientName,
   identityOf,
   totalOf,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
 import { bytesOf, rankings, type Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
@@ -23,21 +25,18 @@ import {
   type Sample,
   wasAway,
 } from '../facts.ts';
-import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
-import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
-import { duration } from '../words.ts';
 import {
   admittedCalls,
-  adviceForDemand,
-  adviceToLimit,
+  demandOf,
   fixForMethod,
   mainSource,
   type Source,
   sourceOfClient,
   sourceOfRise,
 } from '../load-source.ts';
-import { callsIn } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { type Figure, highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
+import { duration } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
@@ -201,7 +200,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
           remark: caller && `mainly ${caller}`,
-          advice: adviceToLimit(facts, reader, { period, fix: PAGINATE }),
+          details: { demand: demandOf(reader, period, PAGINATE) },
         }),
     evidence: [
       ...(example && !isByCount && !isMostlyEvents(traffic)
@@ -232,12 +231,12 @@ function blame(
   facts: IndexedFacts,
   period: Period,
   { traffic, isByCount, fix }: { readonly traffic: Traffic; readonly isByCount: boolean; readonly fix: string },
-): Pick<Found, 'remark' | 'advice'> {
+): Pick<Found, 'remark' | 'details'> {
   const { nodes } = facts;
   const ranking = isByCount ? admittedCalls : rankings.bytes;
   const naming = (source: Source | null, step: string, by = ranking) => ({
     remark: mostly(source?.name ?? null, traffic, by),
-    advice: adviceToLimit(facts, source, { period, fix: step }),
+    details: { demand: demandOf(source, period, step) },
   });
   const main = sourceOfRise(nodes, period, ranking);
   if (!isMostlyEvents(traffic)) return naming(main, fix);
@@ -248,7 +247,7 @@ function blame(
   const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
   if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {
     const excess = { client: main.name, resource: 'watches', amount } as const;
-    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, advice: adviceForDemand(facts, excess) };
+    return { remark: `mostly ${main.name}, which held ${formatHeld(excess)}`, details: { demand: excess } };
   }
   if (isByCount) return naming(main, SEND_LESS);
   if (main && copies > Math.max(1, amount)) {

@@ -1,8 +1,6 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { faultName } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import type { Period } from '../../../../contract/period.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { eventsOf, type IndexedFacts } from '../facts.ts';
 import { signOfInterruption } from '../links.ts';
@@ -23,11 +21,6 @@ export const faultInjected: Cause = {
     return mayBeOnHost ? null : 'Neither this console nor a node recorded an injected fault.';
   },
 };
-
-const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>
-  toUnixMs >= nowUnixMs
-    ? undefined
-    : advice('The fault has ended. No action is needed if the cluster is healthy.', { kind: 'showStatus' });
 
 /** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */
 function recorded(facts: IndexedFacts) {
@@ -71,7 +64,7 @@ function ofThisConsole(facts: IndexedFacts): Found[] {
         inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ID is ${faultId}.`),
         ...(act ? [inAudit(act)] : []),
       ],
-      advice: adviceFor(facts, period),
+      details: { isOver: period.toUnixMs < facts.nowUnixMs },
     };
   });
 }
@@ -86,6 +79,6 @@ function ofOtherConsoles(facts: IndexedFacts): Found[] {
       fault: { nodeIds: episode.parts.map(({ node }) => node.nodeId) },
       text: `${namesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
       evidence: episode.parts.map((one) => inJournal(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
-      advice: adviceFor(facts, episode),
+      details: { isOver: episode.toUnixMs < facts.nowUnixMs },
     }));
 }

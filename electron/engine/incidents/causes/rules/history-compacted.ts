@@ -2,7 +2,6 @@
 import { isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { adviceForDemand } from '../load-source.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
@@ -51,7 +50,7 @@ export const historyCompacted: Cause = {
         remark: `less than ${duration(RECENT_MS)} of history remained, and watches or ${failed}`,
         harm: { text: 'Some watches or reads were rejected', weight: weights.slow },
         evidence: [inChart(period, nodeSeries(facts.nodes, 'watchers'), `Watches or ${failed}.`)],
-        advice: adviceForDemand(facts, { resource: 'history', client: client ?? undefined }),
+        details: { demand: { resource: 'history', client } },
       };
     }),
   sign: (facts) => {

@@ -1,7 +1,6 @@
 /** A client revoked leases that other applications were still renewing. */
 import { identityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { mergeConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { adviceForDemand } from '../load-source.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { areConflictsRecorded, conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
 import { mainSource } from '../load-source.ts';
@@ -15,8 +14,6 @@ const MIN_REVOCATIONS = 3;
 const RENEWAL_MS = 20_000;
 
 const countOf = ({ count }: { count: number }) => count;
-
-const FIX = 'make it revoke only its own leases';
 
 export const leasesRevoked: Cause = {
   explainsNothing: true,
@@ -40,7 +37,7 @@ export const leasesRevoked: Cause = {
         remark: `clients ${failed}`,
         harm: { text: 'Some clients lost their leases', weight: weights.slow },
         evidence: [inChart(period, nodeSeries(facts.nodes, 'leases'), `Clients ${failed}.`)],
-        advice: adviceForDemand(facts, { resource: 'requests', client: client ?? undefined, fix: FIX }),
+        details: { demand: { resource: 'requests', client } },
       };
     }),
   sign: (facts) =>

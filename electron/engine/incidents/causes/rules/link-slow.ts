@@ -1,7 +1,5 @@
 /** Round trips took long, and neither process was late enough to account for that. */
-import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { MAX_SILENCE_MS } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { type IndexedFacts, isUnread, longestPauseMs, type NodeFacts, type Report, wasAway } from '../facts.ts';
 import { badEpisodes, type LinkEpisode, linksOf, placeOf, SLOW_TRIP_MS } from '../links.ts';
@@ -29,17 +27,14 @@ function seenFromOneEnd({ sender, receiver, reports }: ReturnType<typeof linksOf
 }
 
 /** Without a node's own record, its pauses cannot be distinguished from delays in the network. */
-function withoutRecord(facts: IndexedFacts, nodes: readonly NodeFacts[]): Partial<Found> {
+function withoutRecord(nodes: readonly NodeFacts[]): Partial<Found> {
   const unread = nodes.filter(isUnread);
   if (unread.length === 0) return {};
-  const hosts = listed(unread.map(({ hostName }) => hostName));
   return {
     briefs: [`slow network or host at ${namesOf(unread)}`],
     remark: `an overloaded host cannot be excluded without the flight record of ${namesOf(unread)}`,
-    advice: advice(
-      `Check the network of ${hosts} for a bandwidth limit, packet loss or traffic that saturates the link. If the network is healthy, check for a shortage of CPU or memory.`,
-      { kind: 'checkHosts', hosts: [...new Set(facts.nodes.map(({ hostName }) => hostName))] },
-    ),
+    details: { isHostUnknown: true },
+    adviceFor: unread,
   };
 }
 
@@ -75,7 +70,7 @@ export const linkSlow: Cause = {
               `${link.receiver.name} measured ${duration(median(link.parts, tripMs))} to ${link.sender.name} and back, of which pauses explain ${duration(median(link.parts, ({ pauseMs }) => pauseMs))}.`,
             ),
           ),
-          ...withoutRecord(facts, nodes),
+          ...withoutRecord(nodes),
         };
       });
   },

@@ -1,7 +1,6 @@
 /** A client kept a lock while others waited for it. */
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { conflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
 import { clientEventsIn, countOf, ifNone, mainParty } from '../experience.ts';
@@ -47,11 +46,7 @@ export const lockHeld: Cause = {
             harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients },
           }),
           evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
-          advice: advice(
-            `Check whether ${client} is still making progress. A primary keeps its lock on purpose while a standby waits. If the client hangs, stop it. The lock is released when its lease expires. Revoking its leases releases the lock immediately, but also deletes all other keys that are attached to them.`,
-            { kind: 'showClients' },
-            { kind: 'revokeLeases', client },
-          ),
+          details: { who: client },
         };
       }),
   sign: ({ samples }) =>

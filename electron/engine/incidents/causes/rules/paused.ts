@@ -1,10 +1,9 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { causeOfShortage } from '../../../../../cluster-node/shared/judgement/signs.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
-import { endings, showLog } from '../endings.ts';
+import { endings } from '../endings.ts';
 import { atWorst, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { lengthOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
@@ -81,9 +80,6 @@ const frozen = ({ name }: NodeFacts) => ({
 const busy = (node: NodeFacts) => ({
   text: 'was busy with one task',
   subject: { name: node.name, plural: 'were each busy with one task' },
-  advice: advice(
-    `Check what ${node.name} was doing at that time, such as a compaction or a large request.`,
-    showLog(node),
-  ),
+  details: { isBusy: true },
   symptomOf: [...SHORTAGES, 'snapshot', 'catchUp', 'clientsLoad'] as const,
 });

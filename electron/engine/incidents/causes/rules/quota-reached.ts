@@ -1,18 +1,19 @@
 /** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
 
+import { clientKey, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { excessesIn, formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import type { Demand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
+import type { Period } from '../../../../contract/period.ts';
 import { asSentence } from '../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
+import { mainSource, withUnlisted } from '../load-source.ts';
 import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
-import { namesOf } from '../words.ts';
-import { excessesIn, formatHeld } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
-import { clientKey, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { Period } from '../../../../contract/period.ts';
-import { adviceForDemand, mainSource, withUnlisted } from '../load-source.ts';
 import { highest, total } from '../statistics.ts';
+import { namesOf } from '../words.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before. */
 const FILLING = { ratio: 0.05, ms: 300_000 };
@@ -53,7 +54,7 @@ export const quotaReached: Cause = {
           ...told.slice(0, 1),
           inChart(episode, nodeSeries(full, 'residentBytes'), `Memory usage of ${namesOf(full)}.`),
         ],
-        advice: filled.advice,
+        details: { demand: filled.demand },
       };
     }),
   against: ({ samples }) =>
@@ -85,7 +86,7 @@ function quotaTaker(node: NodeFacts, period: Period): string | undefined {
   return neighbour && `${neighbour} on ${node.hostName}`;
 }
 
-type Filling = Pick<Found, 'text' | 'remark' | 'advice'>;
+type Filling = Pick<Found, 'text' | 'remark'> & { readonly demand: Demand };
 
 const samplesIn = ({ nodes }: IndexedFacts, period: Period) => nodes.flatMap(({ samples }) => during(samples, period));
 const sizeIn = (facts: IndexedFacts, period: Period) =>
@@ -100,7 +101,7 @@ function filledByLeases(facts: IndexedFacts, period: Period): Filling | null {
   return {
     text: `${formatHeld({ resource: 'leases', amount })}${ratio < 0.5 ? ' and the keys' : ''}`,
     remark: holder && `${holder.client} held ${formatHeld(holder)}`,
-    advice: adviceForDemand(facts, holder ?? { resource: 'leases' }),
+    demand: holder ?? { resource: 'leases' },
   };
 }
 
@@ -131,8 +132,7 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const text = 'the keys and their history';
   const crowded = facts.nodes.filter((node) => lostQuota(node, period)).map(({ hostName }) => ({ name: hostName }));
   const demand = { resource: 'keys', ...(crowded.length > 0 && { crowdedHosts: namesOf(crowded) }) } as const;
-  const free = adviceForDemand(facts, demand);
-  if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, advice: free };
+  if (source === null || writtenBytes < FILLING.ratio * sizeIn(facts, period)) return { text, demand };
   const keys = new Set(source.rows.map(clientKey));
   const earlier = withUnlisted(trafficIn(facts.nodes, endingAt(period.fromUnixMs - FILLING.ms, FILLING.ms)));
   const isSteady =
@@ -142,11 +142,10 @@ function filledByKeys(facts: IndexedFacts, period: Period): Filling {
     ) >
     writtenBytes / 2;
   const wroteMost = writtenBytes > sizeIn(facts, period) / 2;
-  if (!wroteMost && (isSteady || facts.nodes.some((node) => fittedEarlierQuota(node, period))))
-    return { text, advice: free };
+  if (!wroteMost && (isSteady || facts.nodes.some((node) => fittedEarlierQuota(node, period)))) return { text, demand };
   return {
     text,
     remark: `the preceding writes were ${mostly(source.name, traffic, received)}`,
-    advice: source.rows.some(isConsole) ? free : adviceForDemand(facts, { ...demand, client: source.name }),
+    demand: source.rows.some(isConsole) ? demand : { ...demand, client: source.name },
   };
 }

@@ -24,7 +24,8 @@ function factsWith(trouble: readonly Figures[], usually: Figures = {}) {
   return indexFacts({ clusterId: 'c-00000001', ...period, ...timing, nodes: [node], acts: [], faults: [] }, 'UTC');
 }
 
-const found = (trouble: readonly Figures[], usually?: Figures) => slowDisk.find(factsWith(trouble, usually));
+const found = (trouble: readonly Figures[], usually?: Figures) =>
+  slowDisk.find(factsWith(trouble, usually), 'slowDisk');
 
 test('slow syncs are found with their period, if they last', () => {
   expect(found(seconds(2, { fsyncP50Ms: 200 }))).toMatchObject([

@@ -1,9 +1,7 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
-import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { isMajorityRead } from '../effect.ts';
-import { showLog } from '../endings.ts';
 import { hearsay, type IndexedFacts, type NodeFacts } from '../facts.ts';
 import { contains, episodesOf, periodOf } from '../periods.ts';
 
@@ -24,16 +22,7 @@ export const unheard: Cause = {
             nodes: [node],
             text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
             ...asLostHost(facts, node, episode),
-            advice:
-              node.problem === null || node.isHostReachable
-                ? advice(
-                    `${node.hostName} responds. Read the log of ${node.name}, and check its data disk.`,
-                    showLog(node),
-                  )
-                : advice(
-                    `Check that ${node.hostName} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${node.name}.`,
-                    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
-                  ),
+            details: { isHostUnknown: node.problem !== null && !node.isHostReachable },
             symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
             evidence: [
               inChart(

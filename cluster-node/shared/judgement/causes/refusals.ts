@@ -1,0 +1,111 @@
+/** The errors with which nodes turn clients away, each with its cause and the step that ends it. */
+import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/client-calls.ts';
+import type { CauseName } from './catalog.ts';
+import type { Demand, RemedyKind, Step } from './description.ts';
+
+export type RefusalKind = CallOutcome | HandshakeRefusal | 'oversizedTransaction';
+
+export interface Refusal {
+  readonly cause: CauseName;
+  /** Follows "… was refused 70 times". */
+  readonly why: string;
+  /** What the client asks too much of. Missing: `step` applies. */
+  readonly demand?: Demand;
+  readonly step?: Step;
+  /** Applies instead if the refused client floods the nodes. */
+  readonly flood?: Demand;
+  /** It also happens on a good day, so it counts only if one client meets it for some time. */
+  readonly isCommon?: true;
+  readonly symptomOf?: readonly CauseName[];
+}
+
+const step = (text: string, ...first: RemedyKind[]): Step => [text, [...first, 'showClients'], 'clients-not-served'];
+const CONFIGURE = "Configure the client with the cluster's current certificates and addresses.";
+const misconfigured = { cause: 'clientsUnauthorized', step: step(CONFIGURE, 'showAccess') } as const;
+
+/** For aborted handshakes from an address whose other connections work. */
+export const spareHandshakes = {
+  remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
+  briefs: ['handshakes aborted'],
+  details: {
+    step: step(`This matters only if a client at that address reports TLS errors. ${CONFIGURE}`, 'showAccess'),
+  },
+};
+
+export const refusals: Readonly<Partial<Record<RefusalKind, Refusal>>> = {
+  unauthenticated: {
+    cause: 'clientsUnauthorized',
+    why: 'authentication is enabled, and the requests had no valid user',
+    step: step(
+      "Check the client's password, and make it log in again if its token has expired. If it has no user, create one or disable authentication.",
+    ),
+  },
+  denied: {
+    cause: 'clientsUnauthorized',
+    why: 'authentication is enabled, and the user is unknown or lacks the permission',
+    step: step(
+      "Create the client's user if it is missing, and make sure that one of its roles has permission for these keys.",
+    ),
+  },
+  untrusted: { ...misconfigured, why: 'the certificate was issued by another CA', symptomOf: ['peerRefused'] },
+  revoked: {
+    cause: 'clientsUnauthorized',
+    why: 'the certificate had been revoked',
+    step: step(
+      'If the client should have access, issue a new certificate to it. Otherwise, stop the client.',
+      'showAccess',
+    ),
+  },
+  noCertificate: { ...misconfigured, why: 'it presented no certificate' },
+  protocol: { ...misconfigured, why: 'it did not use TLS, or used an unsupported version' },
+  aborted: {
+    ...misconfigured,
+    isCommon: true,
+    why: "the client aborted the handshake, which is typical if it does not trust the node's certificate",
+    // A client also gives up on a handshake that takes too long.
+    symptomOf: ['certificatesExpired', 'clientPortBlocked', 'largePacketsLost', 'linkLossy', 'cpuStarved', 'paused'],
+  },
+  expired: {
+    cause: 'certificatesExpired',
+    why: 'the certificate had expired',
+    step: [
+      "Issue a valid certificate to the client, and check the clock of the node's host.",
+      ['showClients'],
+      'certificates-expired',
+    ],
+    symptomOf: ['certificatesExpired'],
+  },
+  tooLarge: { cause: 'requestRefused', why: 'the request was too large', demand: { resource: 'requestSize' } },
+  oversizedTransaction: {
+    cause: 'requestRefused',
+    why: 'the transaction had too many operations',
+    demand: { resource: 'transactionSize' },
+  },
+  overloaded: {
+    cause: 'requestRefused',
+    why: 'too many requests were waiting, or the response was too expensive',
+    demand: { resource: 'requests' },
+    flood: { resource: 'requests' },
+    symptomOf: ['slowDisk', 'majorityGone', 'clientHoarding'],
+  },
+  rejected: {
+    cause: 'requestRefused',
+    isCommon: true,
+    why: 'the request could not be served, for example because of a compacted revision, an expired lease or a bad argument',
+    step: step("See the client's log for the error, and stop the client from repeating the request."),
+    flood: { resource: 'requests', fix: 'make it stop repeating the request; see its log for the error' },
+    symptomOf: ['historyCompacted', 'leasesRevoked'],
+  },
+  internal: {
+    cause: 'requestRefused',
+    why: 'the requests failed with an internal error',
+    step: step('See the node logs for the error.'),
+    symptomOf: ['alarmActivated'],
+  },
+  overLimit: {
+    cause: 'requestRefused',
+    why: 'the node had too many connections',
+    demand: { resource: 'connections' },
+    symptomOf: ['clientHoarding'],
+  },
+};
