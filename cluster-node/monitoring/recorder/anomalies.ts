@@ -6,14 +6,14 @@
 import {
   isCoarse,
   type Measurement,
-  type RecordedEvent,
   RECORDED_SLOW_COMMITS,
+  type RecordedEvent,
 } from '../../shared/contract/calls/recording.ts';
 import { isBroken } from '../../shared/contract/clients/probes.ts';
 import { pathStateOf } from '../../shared/contract/clients/serving.ts';
 import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 import { ClusterTrend } from '../../shared/judgement/cluster-trend.ts';
-import { waitsForCpu } from '../../shared/judgement/evidence.ts';
+import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import type { DetailTrack } from './format.ts';
 
 /** `lasting`: an anomaly continues unchanged. */

@@ -1,7 +1,7 @@
 /** Records what explains a period but is no figure: the alarms that stand, and who else uses the host. */
-import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import { type Measurement, type Neighbour, neighbourInWords } from '../../shared/contract/calls/recording.ts';
-import { waitsForCpu } from '../../shared/judgement/evidence.ts';
+import type { Alarm } from '../../shared/contract/common/alarms.ts';
+import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { busiestNeighbours } from './neighbours.ts';
 import type { Recorder } from './recorder.ts';
 

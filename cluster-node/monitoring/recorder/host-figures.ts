@@ -2,15 +2,15 @@
  * The kernel's counters for this process and its host. The node reads them itself, because no agent runs without a
  * console.
  */
-import { realpath, statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
-import { waitsForCpu } from '../../shared/judgement/evidence.ts';
+import { realpath, statfs } from 'node:fs/promises';
+import type { Space } from '../../shared/judgement/host-troubles.ts';
+import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
-import * as proc from '../metrics/proc.ts';
 import { cpuRatio, diskRates } from '../metrics/rates.ts';
 import { readMemory, readProc } from '../metrics/read-proc.ts';
-import type { Space } from '../../shared/judgement/host-troubles.ts';
+import * as proc from '../metrics/proc.ts';
 
 /** The members of btrfs and ZFS can change while they are mounted. */
 const FIND_DEVICES_MS = 60_000;

@@ -1,7 +1,7 @@
 /** The conditions and signs of clients that ask for more than a setting or a limit allows. */
 import { describeLimitEffect } from '../contract/clients/client-limits.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import { excessesIn, formatHeld, type Resource, sumHoldings } from '../contract/clients/holdings.ts';
+import { type Excess, excessesIn, formatHeld, type Resource, sumHoldings } from '../contract/clients/holdings.ts';
 import { selectsApiServer } from '../contract/clients/kubernetes.ts';
 import { apiServersIn, limitsIn } from '../contract/clients/serving.ts';
 import { listed } from '../contract/common/wording.ts';
@@ -9,7 +9,8 @@ import type { CauseName } from './causes/catalog.ts';
 import type { Demand } from './causes/description.ts';
 import { type RefusalKind, refusals } from './causes/refusals.ts';
 import { type Condition, type Occurrence, quoted, type Situation } from './condition.ts';
-import { largeHoldersIn } from './large-holders.ts';
+import type { NodeEvidence } from './evidence.ts';
+import { backlogMsOf, hasBacklog, type Waits } from './stalls.ts';
 
 type Known = Pick<Situation, 'nodes' | 'settings'>;
 
@@ -82,4 +83,20 @@ export function signOfQuota(now: Known) {
 function signOf(name: CauseName, demand: Demand, { nodes, settings }: Known) {
   const apiServers = apiServersIn(nodes.map(({ report }) => report?.serving));
   return { name, details: { demand: { ...demand, settings, apiServers } } };
+}
+
+/** The clients that hold a large part of a resource through their own behaviour. */
+export function largeHoldersIn({ nodes, quorum }: Situation): Excess[] {
+  const waitsAt = ({ slowSyncMs = 0, syncWaitMs = 0, pauseMs = 0, isDiskHanging, report }: NodeEvidence): Waits => ({
+    medianSyncMs: slowSyncMs,
+    isSyncStalled: isDiskHanging || backlogMsOf(syncWaitMs, pauseMs) > 0,
+    areCommitsStalled: quorum.hasQuorum === false || backlogMsOf(report?.serving?.stalledMs ?? 0, pauseMs) > 0,
+  });
+  const all = nodes.map(waitsAt);
+  const holdings = nodes.flatMap((node) => {
+    const rows = node.report?.serving?.largeHolders ?? [];
+    if (!hasBacklog(waitsAt(node), all)) return rows;
+    return rows.map((row) => ({ ...row, excessive: row.excessive?.filter((one) => one !== 'bufferedBytes') }));
+  });
+  return excessesIn(sumHoldings(holdings));
 }

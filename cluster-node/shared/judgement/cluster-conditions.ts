@@ -1,16 +1,16 @@
 /** The rows of the table of conditions that are about a cluster as a whole. */
-import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
-import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
-import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { BROKEN_AFTER_MS } from '../contract/clients/probes.ts';
 import { type ExpiringCertificate, mostUrgent } from '../contract/clients/serving.ts';
+import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
+import { describeFilling, describeRate } from '../contract/common/growth.ts';
 import { listed } from '../contract/common/wording.ts';
+import type { BackupTrouble } from '../contract/services/backups.ts';
+import { demandConditions, signOfRefusal } from './client-conditions.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
-import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
-import { isDueToDisks } from './disk-waits.ts';
-import { demandConditions, signOfRefusal } from './client-conditions.ts';
+import { type Condition, nameIn, type Occurrence, ofCluster, quoted, said, type Situation } from './condition.ts';
+import { isDueToDisks } from './stalls.ts';
 
 const PHASES = {
   installing: 'Being set up',

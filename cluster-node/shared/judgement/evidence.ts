@@ -3,15 +3,15 @@
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
 import type { NodeGlance, RepeatedCrashes, Shortage } from '../contract/calls/sample.ts';
-import type { PathFlaw, PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { ConsolePath } from '../contract/clients/client-service.ts';
+import type { ServingReport } from '../contract/clients/serving.ts';
 import type { Capacities } from '../contract/cluster/cluster-settings.ts';
+import type { PathFlaw, PeerRefusal } from '../contract/cluster/link-flaws.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { Erred } from '../contract/common/error-kinds.ts';
-import type { BackupTrouble } from '../contract/services/backups.ts';
-import type { ConsolePath } from '../contract/clients/client-service.ts';
 import type { Growth } from '../contract/common/growth.ts';
 import type { HostFinding } from '../contract/host/host-report.ts';
-import type { ServingReport } from '../contract/clients/serving.ts';
+import type { BackupTrouble } from '../contract/services/backups.ts';
 import type { Place } from './causes/diagnosis.ts';
 
 /** What a node says of itself. Lists hold member slots. */
@@ -131,17 +131,6 @@ export interface Evidence {
   readonly change?: OwnChange | null;
   /** The cluster is not meant to serve yet, or any more. */
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
-}
-
-/** How a node and its record tell that the host is busy: by the time that its own thread waits. */
-export function waitsForCpu({
-  cpuWaitMs,
-  spanMs,
-}: {
-  readonly cpuWaitMs: number | null;
-  readonly spanMs: number;
-}): boolean {
-  return (cpuWaitMs ?? 0) >= 0.4 * spanMs;
 }
 
 /** A lossy or saturated link can deliver nothing for this long. */

@@ -1,9 +1,9 @@
 /** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
 import { listed } from '../contract/common/wording.ts';
 import { catalog } from './causes/catalog.ts';
-import { isDueToDisks } from './disk-waits.ts';
 import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
 import { pathConditions } from './link-conditions.ts';
+import { isDueToDisks } from './stalls.ts';
 
 /** More nodes are counted. */
 const MOST_NAMES = 2;

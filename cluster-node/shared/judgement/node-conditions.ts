@@ -5,18 +5,18 @@ import {
   FULL_QUOTA_RATIO,
   LONG_PAUSE_MS,
   NOTICED_COMMIT_MS,
-  PAUSES_PER_SYNC,
 } from '../contract/common/conditions.ts';
-import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
 import { describeFilling, describeRate } from '../contract/common/growth.ts';
+import { formatBytes, formatDuration, roughly } from '../contract/common/wording.ts';
 import type { Places } from './causes/description.ts';
 import { pathCauses } from './causes/network-causes.ts';
-import { type Condition, type Occurrence, ofNode, quoted, type Situation, said } from './condition.ts';
+import { type Condition, type Occurrence, ofNode, quoted, said, type Situation } from './condition.ts';
 import type { Absence, NodeEvidence, NodeReport } from './evidence.ts';
+import { ofNetwork, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
 import { involves } from './peer-refusals.ts';
 import { votes } from './quorum.ts';
-import { ofNetwork, pathConditions, portConditions, refusalConditions } from './link-conditions.ts';
 import { causeOfShortage, isCommitting, signOfAbsence, signOfAlarm, signOfCut } from './signs.ts';
+import { pausesExplainSyncs } from './stalls.ts';
 
 const down = { health: 'warn', incident: ['nodeDown', 'warn'], ifPlanned: 'expected' } as const;
 const alarmed = { health: 'warn', incident: ['alarm', 'bad'] } as const;
@@ -233,7 +233,7 @@ export const nodeConditions = {
           ({ kind, memberSlots }) => kind === 'unanswered' && memberSlots.includes(node.memberSlot),
         );
       const delaysClients = isNoticed && pauseMs >= LONG_PAUSE_MS;
-      if (!shortage || !(delaysClients || pausesExplainSyncs(node))) return null;
+      if (!shortage || !(delaysClients || isSlowFromShortage(node))) return null;
       const pause = formatDuration(Number(pauseMs.toPrecision(2)));
       const text = `It is short of ${shortage === 'cpu' ? 'CPU' : 'memory'} and pauses for up to ${pause}.`;
       return { ...quoted(text), sign: { name: causeOfShortage[shortage] } };
@@ -249,7 +249,7 @@ export const nodeConditions = {
       (node) =>
         node.slowSyncMs !== undefined &&
         !node.isDiskHanging &&
-        !pausesExplainSyncs(node) &&
+        !isSlowFromShortage(node) &&
         quoted(`The median sync takes ${formatDuration(Number(node.slowSyncMs.toPrecision(2)))}.`),
     ),
     health: 'warn',
@@ -377,7 +377,6 @@ function sentenceOf(text: string): string {
   return `${text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())}${/[.?]$/.test(text) ? '' : '.'}`;
 }
 
-/** A node times its own syncs, so they appear slow while its process cannot run. */
-function pausesExplainSyncs({ shortage, slowSyncMs = Infinity, pauseMs = 0 }: NodeEvidence): boolean {
-  return shortage !== undefined && slowSyncMs <= pauseMs * PAUSES_PER_SYNC;
+function isSlowFromShortage({ shortage, slowSyncMs = Infinity, pauseMs = 0 }: NodeEvidence): boolean {
+  return shortage !== undefined && pausesExplainSyncs(slowSyncMs, pauseMs);
 }

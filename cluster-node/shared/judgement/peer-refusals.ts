@@ -6,6 +6,7 @@ import {
   type RefusalReason,
   refusalReasons,
 } from '../contract/cluster/link-flaws.ts';
+import { catalog } from './causes/catalog.ts';
 import type { Evidence } from './evidence.ts';
 
 const reasonOfFlaw: Readonly<Partial<Record<LinkFlaw, RefusalReason>>> = {
@@ -33,9 +34,7 @@ export function refusedLinksIn({ nodes }: Pick<Evidence, 'nodes'>): RefusedLink[
   return nodes.flatMap(({ memberSlot: reporter, report }) => {
     if (report === null) return [];
     const ofAlarms = report.alarms.flatMap(({ kind, memberSlot }): PeerRefusal[] =>
-      memberSlot && (kind === 'peerDisk' || kind === 'peerLog' || kind === 'peerRelease')
-        ? [{ memberSlot, flaw: 'data' }]
-        : [],
+      memberSlot && catalog.peerRefused.alarms?.[kind] ? [{ memberSlot, flaw: 'data' }] : [],
     );
     return [...(report.refusals ?? []), ...ofAlarms]
       .filter(({ memberSlot }) => !report.hears.includes(memberSlot))

@@ -6,6 +6,7 @@ import { commonEnds, type Sign } from './causes/diagnosis.ts';
 import { signOfQuota } from './client-conditions.ts';
 import type { Occurrence, Situation } from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
+import { isSyncStalled } from './stalls.ts';
 
 export const causeOfShortage = { cpu: 'cpuStarved', memory: 'memoryPressure' } as const;
 
@@ -42,7 +43,7 @@ export function signsOfSlowDisks({ nodes }: Situation): Sign<NodeEvidence>[] {
   // Healthy disks have a slow sync now and then, which does not compare with a hang.
   const slowMs = nodes.some(({ isDiskHanging }) => isDiskHanging) ? STALLED_SYNC_MS : SLOW_SYNC_MS;
   const isSlow = ({ syncWaitMs = 0, lastSyncMs = 0, pauseMs = 0 }: NodeEvidence) =>
-    syncWaitMs - pauseMs >= STALLED_SYNC_MS || lastSyncMs - pauseMs >= slowMs;
+    isSyncStalled(syncWaitMs, pauseMs) || lastSyncMs - pauseMs >= slowMs;
   return nodes
     .filter((node) => node.report?.votes && isSlow(node))
     .map((node) => ({ name: 'slowDisk', nodes: [node] }));

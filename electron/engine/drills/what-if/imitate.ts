@@ -31,7 +31,7 @@ interface ImitationOptions {
 export function imitate(given: Facts, { name, place, timeZone }: ImitationOptions): Imitation {
   const facts = indexFacts(given, timeZone);
   const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
-  const matter = facts.focus ?? facts;
+  const matter = facts.asked;
   const causes = withSymptomsFolded(findAll(facts).map(keepingLongPauses))
     .filter((found) => overlap({ ...found, toUnixMs: found.toUnixMs + NEAR_MS }, matter))
     .map((found) => ({ found, way: standInsFor(found, { facts, place }) }));

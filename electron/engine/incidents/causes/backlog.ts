@@ -4,7 +4,7 @@ import {
   backlogMsOf,
   hasBacklog,
   type Waits,
-} from '../../../../cluster-node/shared/judgement/large-holders.ts';
+} from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../contract/period.ts';
 import { withoutMajority } from './effect.ts';
 import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';

@@ -82,7 +82,7 @@ function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null 
 
 /** The most telling first. If the effect began before the period, so does the comparison. */
 export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
-  const { fromUnixMs, toUnixMs } = facts.focus ?? facts;
+  const { fromUnixMs, toUnixMs } = facts.asked;
   const period = {
     fromUnixMs: Math.min(fromUnixMs, effect?.fromUnixMs ?? fromUnixMs),
     toUnixMs: Math.min(toUnixMs, facts.nowUnixMs),

@@ -1,12 +1,12 @@
 /** What clients noticed, and who led meanwhile. */
 
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Evidence } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Found, type Named, nodeSeries, weights } from './cause.ts';
 import { failedCalls, lastingIn, risesIn } from './experience.ts';
-import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample } from './facts.ts';
+import { hangOf, hearsay, type IndexedFacts, type NodeFacts, type Sample, samplesIn } from './facts.ts';
 import {
   contains,
   during,
@@ -20,10 +20,10 @@ import {
   whenAtLeast,
   widened,
 } from './periods.ts';
-import { highest, limitOver, total, usual } from './statistics.ts';
+import { type Figure, highest, limitOver, total, usual } from './statistics.ts';
 import { duration, namesOf } from './words.ts';
 
-const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
+export const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
 const SHORTEST_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
@@ -57,7 +57,7 @@ export const mayHaveLastedLonger = (effect: Effect, reasons: readonly Named[]) =
 
 /** Everything that clients noticed in the period, or in its focus, with the worst first. */
 export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: readonly Period[] = [facts]): Effect[] {
-  const asked = facts.focus ?? facts;
+  const { asked } = facts;
   const harms = [...Map.groupBy(found, ({ harm }) => harm?.text).values()].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
       first?.harm ? { ...period, ...first.harm, isHarm: true, link: chart(facts, 'writesPerSecond') } : [],
@@ -90,6 +90,9 @@ export function effectsOf(facts: IndexedFacts, found: readonly Found[], within: 
 const chart = ({ nodes }: IndexedFacts, metric: Parameters<typeof nodeSeries>[1]) =>
   ({ kind: 'chart', keys: nodeSeries(nodes, metric) }) satisfies Evidence['link'];
 
+/** One sample without progress may be chance. */
+const isNoticeable = (stop: Period) => lengthOf(stop) > 1.5 * SHORTEST_STOP_MS;
+
 function stops(facts: IndexedFacts): Effect[] {
   const common = { isHarm: false, link: chart(facts, 'decidedUpTo') };
   const stalls = facts.nodes.flatMap((node) =>
@@ -98,7 +101,7 @@ function stops(facts: IndexedFacts): Effect[] {
   const ofAll = stalls.filter(
     (stall) =>
       isMajorityRead(facts) &&
-      lengthOf(stall) > 1.5 * SHORTEST_STOP_MS &&
+      isNoticeable(stall) &&
       decisionsIn(facts, stall).length === 0 &&
       !hadIdleMajority(facts, stall),
   );
@@ -107,12 +110,12 @@ function stops(facts: IndexedFacts): Effect[] {
       node.samples.filter(({ hasQuorum }) => hasQuorum === 0),
       100,
     )
-      .filter((period) => lengthOf(period) > 1.5 * SHORTEST_STOP_MS)
+      .filter(isNoticeable)
       .map((period) => ({ ...periodOf(period), node })),
   );
   const away = facts.nodes.flatMap((node) =>
     episodesOf(node.absences, 100)
-      .filter((absence) => lengthOf(absence) > 1.5 * SHORTEST_STOP_MS && hadWriters(node, absence))
+      .filter((absence) => isNoticeable(absence) && hadWriters(node, absence))
       // Its clients are refused at once and can turn to another node, so slow commits weigh more.
       .map((absence) => ({ ...periodOf(absence), node, weight: weights.oneClient })),
   );
@@ -120,7 +123,7 @@ function stops(facts: IndexedFacts): Effect[] {
     facts.nodes.map((node) => {
       const own = [...stalls, ...cutOff].filter((one) => one.node === node);
       const all = episodesOf([...own, ...freezesOf(node)], SHORTEST_STOP_MS);
-      return [node, all.filter((one) => lengthOf(one) > 1.5 * SHORTEST_STOP_MS && overlap(one, facts.focus ?? facts))];
+      return [node, all.filter((one) => isNoticeable(one) && overlap(one, facts.asked))];
     }),
   );
   const outages = untilServed(facts, episodesOf([...withoutMajority(facts), ...ofAll], 0));
@@ -129,7 +132,7 @@ function stops(facts: IndexedFacts): Effect[] {
       ...periodOf(stop),
       again: againOf(
         stop,
-        outages.filter((one) => overlap(one, facts.focus ?? facts)),
+        outages.filter((one) => overlap(one, facts.asked)),
       ),
       ...common,
       text: 'Writes stopped',
@@ -179,9 +182,7 @@ function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period
   const isServed = (sample: Sample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
   const bridges = sorted
     .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
-    .filter(
-      (gap) => lengthOf(gap) <= RECENT_WRITES_MS && !nodes.some(({ samples }) => during(samples, gap).some(isServed)),
-    )
+    .filter((gap) => lengthOf(gap) <= RECENT_WRITES_MS && !samplesIn({ nodes }, gap).some(isServed))
     // An idle cluster was able to serve, unless something waited.
     .filter((gap) =>
       nodes.some(({ samples }) => during(samples, gap).length > 0 && during(samples, gap).every(isWaitedFor)),
@@ -228,15 +229,9 @@ function failures(facts: IndexedFacts): Effect[] {
 function slowness(facts: IndexedFacts): Effect[] {
   const slow = (what: string, metric: 'commitP99Ms' | 'callP99Ms', weight: number) => {
     const tookMs = (sample: Sample) => sample[metric];
-    const limitMs = limitOver(
-      usual(
-        facts.nodes.flatMap(({ samples }) => samples),
-        tookMs,
-      ),
-      SLOW_COMMIT_MS,
-    );
+    const limitMs = limitOver(usualIn(facts, tookMs), SLOW_COMMIT_MS);
     return episodesOf(facts.samples.filter((sample) => (tookMs(sample) ?? 0) >= limitMs))
-      .filter((episode) => overlap(episode, facts.focus ?? facts))
+      .filter((episode) => overlap(episode, facts.asked))
       .sort((a, b) => total(b.parts, tookMs) - total(a.parts, tookMs))
       .slice(0, 1)
       .map(({ parts, ...period }): Effect => {
@@ -248,11 +243,11 @@ function slowness(facts: IndexedFacts): Effect[] {
 }
 
 export const commitMs = (sample: Sample) => sample.commitP99Ms;
-export const usualCommitMs = (facts: IndexedFacts) =>
-  usual(
-    facts.nodes.flatMap(({ samples }) => samples),
-    commitMs,
-  );
+
+export function usualIn({ nodes }: IndexedFacts, figure: Figure<Sample>): number | null {
+  const recorded = nodes.flatMap(({ samples }) => samples);
+  return usual(recorded, figure);
+}
 
 /** Clients waited, and nothing was decided. */
 function stalledSamples({ samples }: NodeFacts): Sample[] {
@@ -304,7 +299,7 @@ export function withoutMajority(facts: IndexedFacts): Period[] {
   // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
   return whenAtLeast(Math.ceil(facts.nodes.length / 2), out)
     .flatMap((period) => betweenDecisions(facts, period))
-    .filter((period) => lengthOf(period) > 1.5 * SHORTEST_STOP_MS);
+    .filter(isNoticeable);
 }
 
 /** One late decision must not hide the long stop around it. */
@@ -315,15 +310,13 @@ function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
     .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: decisions[at]?.fromUnixMs ?? period.toUnixMs }))
     .filter(
       (quiet) =>
-        lengthOf(quiet) >= PATIENCE_MS &&
-        facts.nodes.some(({ samples }) => during(samples, widened(quiet, -SHORTEST_STOP_MS)).some(isWaitedFor)),
+        lengthOf(quiet) >= PATIENCE_MS && samplesIn(facts, widened(quiet, -SHORTEST_STOP_MS)).some(isWaitedFor),
     );
 }
 
 /** Those who led in the period, in turn. */
 export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
-  return facts.nodes
-    .flatMap((node) => during(node.samples, widened(period, SHORTEST_STOP_MS)))
+  return samplesIn(facts, widened(period, SHORTEST_STOP_MS))
     .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
     .flatMap(({ believedLeader }) => facts.nodes.find(({ memberSlot }) => memberSlot === believedLeader) ?? [])
     .filter((node, at, all) => node !== all[at - 1]);

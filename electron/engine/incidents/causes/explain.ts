@@ -55,7 +55,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   const isCalm = !incident && isOrdinary(facts, { effects: noticed, found: sources, shifts });
   const [effect = null, ...lesser] = isCalm ? [] : noticed;
   const distinct = withBurstsFolded(sources, effect);
-  const matter = effect ?? facts.focus ?? facts;
+  const matter = effect ?? facts.asked;
   // An effect outlasts its cause, but never comes before it.
   const isTimely = (one: Period) => !isCalm && overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
@@ -82,7 +82,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
     faultOf,
-    recursIn: effect?.again ? (facts.focus ?? facts) : null,
+    recursIn: effect?.again ? facts.asked : null,
   });
   const reasons = coverage.mainFirst(found.filter(explains), isIdle);
   const beside = found.filter(

@@ -7,7 +7,7 @@ import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Absence, absencesOf, standstillOf } from './absences.ts';
 import { type AlarmPeriod, alarmsOf } from './alarms.ts';
-import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';
+import { contains, during, endingAt, episodesOf, overlap, periodOf, widened } from './periods.ts';
 import { type Figure, highest, lowest, median, total } from './statistics.ts';
 import { type Times, timeTeller } from './words.ts';
 
@@ -32,6 +32,8 @@ export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {
   readonly samples: readonly Sample[];
   /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
   readonly focus: Period | null;
+  /** The time that the explanation is about: the focus, or else the whole period. */
+  readonly asked: Period;
   /** When the records were read. */
   readonly nowUnixMs: number;
 }
@@ -50,6 +52,8 @@ const INCIDENT_DOUBT_MS = 2000;
 /** A starved node writes its flight record late, so the end of the record is not the end of the problem. */
 const STARVED_LAG_MS = 30_000;
 const STANDS_OUT_RATIO = 4;
+/** Nodes record the lists of their clients this often. */
+export const WINDOW_MS = 5000;
 /** Clients back off between attempts, and so does TCP. */
 export const RETRY_MS = 10_000;
 /** Fewer are a slip, such as a mistyped password. */
@@ -65,7 +69,7 @@ export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedF
     const traffic = (node.traffic ?? []).map((window) => ({ ...window, ...endingAt(window.atUnixMs, window.spanMs) }));
     return { ...node, samples, traffic, reports, absences, alarms, standstill: standstillOf(node, reports) };
   });
-  const samples = nodes.flatMap((node) => during(node.samples, facts));
+  const samples = samplesIn({ nodes }, facts);
   const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;
   const latestUnixMs = lowest(nodes, ({ samples: own, readAtUnixMs, present, standstill }) => {
     const lastUnixMs = own.at(-1)?.toUnixMs ?? 0;
@@ -73,7 +77,8 @@ export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedF
     return readAtUnixMs - lastUnixMs < maxLagMs ? lastUnixMs : readAtUnixMs;
   });
   const times = timeTeller({ whole: facts, read, latestUnixMs: latestUnixMs ?? nowUnixMs }, timeZone);
-  return { ...facts, ...times, nodes, samples, nowUnixMs, focus: focusOf(facts) };
+  const focus = focusOf(facts);
+  return { ...facts, ...times, nodes, samples, nowUnixMs, focus, asked: focus ?? periodOf(facts) };
 }
 
 /**
@@ -123,6 +128,18 @@ export function hangOf({ present, readAtUnixMs }: NodeFacts): Period | null {
 
 /** False if a node ran an earlier release, which measures less. */
 export const isCurrent = ({ samples }: IndexedFacts) => samples.every(({ okCalls }) => okCalls !== null);
+
+/** `text`, if every node has counted its calls. Those of earlier releases do not. */
+export const ifCounted = (facts: IndexedFacts, text: string) => (isCurrent(facts) ? text : null);
+
+/** The samples of all nodes, not in time order. */
+export const samplesIn = ({ nodes }: Pick<IndexedFacts, 'nodes'>, period: Period) =>
+  nodes.flatMap(({ samples }) => during(samples, period));
+
+/** For something that may have lasted this much longer than the records show. */
+export function prolonged({ nowUnixMs }: IndexedFacts, { fromUnixMs, toUnixMs }: Period, ms = WINDOW_MS): Period {
+  return { fromUnixMs, toUnixMs: Math.min(toUnixMs + ms, nowUnixMs) };
+}
 
 export function longestPauseMs(node: NodeFacts, period: Period): number {
   return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);

@@ -8,6 +8,7 @@ import {
   LINK_FLAW_AGAIN_MS,
   type LinkFlaw,
 } from '../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { COMMON_RATIO, commonEnds } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../contract/period.ts';
 import { alarmsFor } from './endings.ts';
@@ -34,8 +35,6 @@ import {
 import { highest, total } from './statistics.ts';
 import { duration } from './words.ts';
 
-/** After a longer pause of either end, queues drain and say nothing about the link. */
-const MOST_PAUSE_MS = 250;
 /** A silence that outlasts a pause or a restart by this much has a separate cause. */
 const LOOK_BACK_MS = 10_000;
 /** TCP retransmits a lost segment after 200 ms at the earliest. */
@@ -81,7 +80,8 @@ export function badEpisodes(
         (sender.samples[0]?.fromUnixMs ?? 0) <= period.fromUnixMs;
       if (!ranThrough || wasAway(sender, period) || wasAway(receiver, period)) return [];
       const pauseMs = longestPauseMs(sender, period) + longestPauseMs(receiver, period);
-      const isTelling = pauseMs < Math.max(MOST_PAUSE_MS, (report.silentMs ?? 0) / 3);
+      // After a long pause of either end, queues drain and say nothing about the link.
+      const isTelling = pauseMs < Math.max(LONG_PAUSE_MS, (report.silentMs ?? 0) / 3);
       return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
     });
   // The newest report may end after the sender's record. It cannot begin an episode, but shows that one has not ended.

@@ -12,17 +12,17 @@ import type { Demand } from '../../../../cluster-node/shared/judgement/causes/de
 import type { Period } from '../../../contract/period.ts';
 import type { Found } from './cause.ts';
 import { trafficIn } from './culprits.ts';
-import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { type IndexedFacts, type NodeFacts, type Sample, WINDOW_MS } from './facts.ts';
 import { endingAt, lengthOf } from './periods.ts';
 import { total } from './statistics.ts';
 
 /** What a client sent in this time before a load is its usual traffic. */
 const BASELINE_MS = 60_000;
-/** The list that ends this close to a load may already contain it. */
-const WINDOW_MS = 5000;
 /** An increase below this share of all traffic is normal variation. */
 const MIN_RISE_RATIO = 0.1;
 const MAX_ADVISED_RATE = 100;
+/** A client that transfers this much may overload a node with few requests. */
+export const HEAVY_BYTES_PER_SECOND = 2e6;
 
 type Row = Traffic['clients'][number];
 
@@ -57,6 +57,7 @@ export function sourceOfRise(
   by: (row: Usage) => number,
   minRiseRatio = MIN_RISE_RATIO,
 ): Source | null {
+  // The last list before a load may already contain it.
   const before = withUnlisted(trafficIn(nodes, endingAt(period.fromUnixMs - WINDOW_MS, BASELINE_MS)));
   const now = withUnlisted(trafficIn(nodes, period));
   const rise = riseOf(before, now, by);
@@ -88,6 +89,11 @@ export function withUnlisted(traffic: Traffic): Traffic {
 function isRetrying({ rows }: Source): boolean {
   return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
 }
+
+/** Nodes of earlier releases count only the bytes of writes. */
+export const clientBytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
+  (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
+export const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
 
 /** Requests that a limit refuses are not load. */
 export const admittedCalls = (row: Usage) => rankings.calls(row) - (row.calls.limited ?? 0);

@@ -22,11 +22,12 @@ import type { Period } from '../../../contract/period.ts';
 import { isBacklog } from './backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries, weights } from './cause.ts';
 import { culpritOf, trafficIn } from './culprits.ts';
-import { type IndexedFacts, isCurrent, type NodeFacts, repeatedIn, type Sample } from './facts.ts';
+import { type IndexedFacts, type NodeFacts, repeatedIn, type Sample } from './facts.ts';
 import {
   admittedCalls,
   demandOf,
   fixForMethod,
+  HEAVY_BYTES_PER_SECOND,
   mainSource,
   requestRate,
   type Source,
@@ -39,8 +40,6 @@ import { times } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
-/** A client that transfers this much may overload a node with few requests. */
-const HEAVY_BYTES_PER_SECOND = 2e6;
 const COMMON = { refusals: 8, ms: 8000 };
 /** If clients were served in a smaller share of the time, all of them were refused. */
 const SERVED_RATIO = 0.25;
@@ -146,9 +145,6 @@ export const cannotConnect = (isAll: boolean): NonNullable<Found['harm']> =>
   isAll
     ? { text: 'Clients could not connect', weight: weights.allClients }
     : { text: 'Some clients could not connect', weight: weights.oneNode };
-
-/** `text`, if every node has counted its calls. Those of earlier releases do not. */
-export const ifCounted = (facts: IndexedFacts, text: string) => (isCurrent(facts) ? text : null);
 
 /** What one node's probes said of a client port in one sample. */
 export type Probe = Period & { readonly state: PathState; readonly by: NodeFacts };

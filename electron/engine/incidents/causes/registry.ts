@@ -9,20 +9,11 @@ import { catchUp } from './rules/catch-up.ts';
 import { certificatesExpired } from './rules/certificates-expired.ts';
 import { clientHoarding } from './rules/client-hoarding.ts';
 import { clientPortBlocked } from './rules/client-port-blocked.ts';
-import {
-  clientNetwork,
-  keyContended,
-  keysDeleted,
-  leasesExpired,
-  lockContended,
-  requestsAbandoned,
-  slowWatcher,
-} from './rules/client-trouble.ts';
+import { clientRules } from './rules/client-trouble.ts';
 import { clientsLoad } from './rules/clients-load.ts';
 import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
 import { clockStepped } from './rules/clock-stepped.ts';
 import { cpuStarved } from './rules/cpu-starved.ts';
-import { diskFailed } from './rules/disk-failed.ts';
 import { diskFull } from './rules/disk-full.ts';
 import { failover } from './rules/failover.ts';
 import { faultInjected } from './rules/fault-injected.ts';
@@ -39,7 +30,7 @@ import { packetsCorrupted } from './rules/packets-corrupted.ts';
 import { paused } from './rules/paused.ts';
 import { peerRefused } from './rules/peer-refused.ts';
 import { quotaReached } from './rules/quota-reached.ts';
-import { reported } from './rules/reported.ts';
+import { addressRules, alarmRaised, exitRules } from './rules/reported.ts';
 import { requestRefused } from './rules/request-refused.ts';
 import { slowDisk } from './rules/slow-disk.ts';
 import { snapshot } from './rules/snapshot.ts';
@@ -47,22 +38,12 @@ import { unheard } from './rules/unheard.ts';
 
 const rules: Readonly<Record<CauseName, Cause>> = {
   faultInjected,
-  hostRestarted: reported.hostRestarted,
-  outOfMemory: reported.outOfMemory,
-  accessDenied: reported.accessDenied,
-  diskFailed,
-  outOfDescriptors: reported.outOfDescriptors,
-  filesUnusable: reported.filesUnusable,
-  dataLost: reported.dataLost,
-  killed: reported.killed,
-  failed: reported.failed,
-  stopped: reported.stopped,
+  ...exitRules,
   diskFull,
   memoryPressure,
   paused,
   slowDisk,
-  addressChanged: reported.addressChanged,
-  nameUnresolved: reported.nameUnresolved,
+  ...addressRules,
   peerRefused,
   packetsCorrupted,
   largePacketsLost,
@@ -79,13 +60,7 @@ const rules: Readonly<Record<CauseName, Cause>> = {
   historyCompacted,
   leasesRevoked,
   lockHeld,
-  lockContended,
-  clientNetwork,
-  keyContended,
-  leasesExpired,
-  keysDeleted,
-  slowWatcher,
-  requestsAbandoned,
+  ...clientRules,
   alarmActivated,
   certificatesExpired,
   clientPortBlocked,
@@ -93,7 +68,7 @@ const rules: Readonly<Record<CauseName, Cause>> = {
   requestRefused,
   majorityGone,
   unheard,
-  alarmRaised: reported.alarmRaised,
+  alarmRaised,
   clockStepped,
 };
 

@@ -1,6 +1,6 @@
 /** An explanation in the shape of a post-mortem: title, effect in figures, timeline, and the charts that prove it. */
-import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { callsIn, handshakesIn, isCoarse } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { Report } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -8,10 +8,10 @@ import { capitalized } from '../../../contract/post-mortem.ts';
 import { type Named, nodeSeries } from './cause.ts';
 import { changesOf, type Shift } from './changes.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
-import { commitMs, type Effect, mayHaveLastedLonger, usualCommitMs } from './effect.ts';
+import { commitMs, type Effect, mayHaveLastedLonger, usualIn } from './effect.ts';
 import { experiencesIn, failedCalls } from './experience.ts';
-import { type IndexedFacts, type Sample } from './facts.ts';
-import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
+import { type IndexedFacts, type Sample, samplesIn } from './facts.ts';
+import { contains, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest, total } from './statistics.ts';
 import { type Course, timelineOf } from './timeline.ts';
@@ -61,7 +61,7 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
     timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
     changes: changesOf(facts, findings.shifts),
-    clients: experiencesIn(facts, facts.focus ?? facts),
+    clients: experiencesIn(facts, facts.asked),
   };
 }
 
@@ -94,10 +94,10 @@ const count = (value: number) => value.toLocaleString('en-US', { maximumFraction
 function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Findings): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
-  const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
+  const samples = samplesIn(facts, wide);
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
-  const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
+  const [slowestMs, usualMs] = [highest(samples, commitMs), usualIn(facts, commitMs)];
   const isPartial = isPartlyUnrecorded(facts, period);
   const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
   const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
@@ -107,8 +107,8 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Fin
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const outage = effect?.again ? lasting('Longest outage', effect, effect.again) : null;
-  const [whole = period] = episodesOf([period, facts.focus ?? facts], Infinity);
-  const counted = facts.nodes.flatMap((node) => during(node.samples, whole));
+  const [whole = period] = episodesOf([period, facts.asked], Infinity);
+  const counted = samplesIn(facts, whole);
   const isAffected = (one: Sample) =>
     failedCalls(one) || one.failedWrites || totalOf({ ...handshakesIn(one), aborted: 0 });
   const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
@@ -135,7 +135,7 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Fin
 
 /** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */
 function samplesWithin({ nodes }: IndexedFacts, period: Period): Sample[] {
-  const touching = nodes.flatMap((node) => during(node.samples, period));
+  const touching = samplesIn({ nodes }, period);
   const inside = touching.filter((sample) => contains(widened(period, -EDGE_MS), sample));
   const isShort = lengthOf(period) <= 2 * ((highest(touching, lengthOf) ?? 0) + EDGE_MS);
   return inside.length === 0 && isShort ? touching : inside;
@@ -185,9 +185,7 @@ function proofOf({ nodes }: IndexedFacts, { effect, reasons, consequences }: Fin
     ({ name }) => name !== 'catchUp',
   );
   const ofCause = keysOf(causes.flatMap(({ evidence }) => evidence.map(({ link }) => link)));
-  const hasFailures =
-    effect !== null &&
-    nodes.some(({ samples }) => during(samples, effect).some((one) => failuresIn(callsIn(one) ?? {})));
+  const hasFailures = effect !== null && samplesIn({ nodes }, effect).some((one) => failuresIn(callsIn(one) ?? {}));
   const usual = (['writesPerSecond', hasFailures ? 'failedCallsPerSecond' : 'commitP99Ms', 'decidedUpTo'] as const).map(
     (metric) => nodeSeries(nodes, metric),
   );

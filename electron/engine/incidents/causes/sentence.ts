@@ -45,7 +45,7 @@ export function sentenceOf(facts: IndexedFacts, { effect, reasons, beside, isOpe
 
 function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: boolean): string {
   const seen = clauseWriter(facts, null)(found);
-  const when = facts.between(facts.focus ?? facts);
+  const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
   if (isOpen && isUnrecorded) return `What happened ${when} is not known: no record of that time could be read.`;
   if (isOpen)

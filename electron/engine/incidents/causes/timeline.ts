@@ -4,7 +4,7 @@ import type { Period } from '../../../contract/period.ts';
 import { capitalized } from '../../../contract/post-mortem.ts';
 import type { Named } from './cause.ts';
 import { commitMs, type Effect, mayHaveLastedLonger } from './effect.ts';
-import { type IndexedFacts, isUnread, type NodeFacts, type Sample } from './facts.ts';
+import { type IndexedFacts, isUnread, type NodeFacts, type Sample, samplesIn } from './facts.ts';
 import { during, endingAt, episodesOf, lengthOf, overlap, widened } from './periods.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest } from './statistics.ts';
@@ -63,17 +63,7 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
       .filter(({ name }) => name !== 'catchUp')
       .slice(0, Math.max(1, MOST_REASONS + 1 - reasons.length))
       .map((one) => afterCause(line('event', one.fromUnixMs, clauseOf(one)))),
-    ...(effect
-      ? [
-          afterCause(
-            line(
-              'effect',
-              effect.fromUnixMs,
-              `${effect.text}${effect.impact ? ` for ${lasted(effect)}` : ''}${effect.again ? ` (${effect.again})` : ''}`,
-            ),
-          ),
-        ]
-      : []),
+    ...(effect ? [afterCause(onsetOf(effect))] : []),
     ...ends.slice(0, 1),
     ...course.otherEffects.map((one) => line('effect', one.fromUnixMs, `${one.text} for ${lasted(one)}`)),
     ...outcomeOf(
@@ -95,69 +85,48 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
   );
 }
 
+function onsetOf({ text, impact, again, ...period }: Effect): Line {
+  const length = impact ? ` for ${lasted(period)}` : '';
+  return line('effect', period.fromUnixMs, `${text}${length}${again ? ` (${again})` : ''}`);
+}
+
 const clauseOf = ({ subject, text, remark }: Named) =>
   [subject?.name, text, remark && `(${remark})`].filter(Boolean).join(' ');
 
+const isOver = (facts: IndexedFacts, period: Period) =>
+  !facts.goesOn(period) && !facts.isCut(endingAt(period.toUnixMs, 0));
+
 function endOf(facts: IndexedFacts, one: Named): Line[] {
-  if (facts.goesOn(one) || facts.isCut(endingAt(one.toUnixMs, 0)) || lengthOf(one) < NEAR_MS) return [];
+  if (!isOver(facts, one) || lengthOf(one) < NEAR_MS) return [];
   const what = one.fault ? 'the fault ended' : one.strength?.isDown ? `${namesOf(one.nodes)} started again` : null;
   const brief = one.cause.brief(namesOf(one.nodes) || 'the nodes');
   if (what === null && one.nodes.some(isUnread))
     return [line('event', one.toUnixMs, `the cause (${brief}) was last observed`)];
-  return [
-    line(
-      'recovery',
-      one.toUnixMs,
-      what ? `${what} after ${lasted(one)}` : `the cause (${brief}) ended after ${lasted(one)}`,
-    ),
-  ];
+  return [line('recovery', one.toUnixMs, `${what ?? `the cause (${brief}) ended`} after ${lasted(one)}`)];
 }
 
 function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): Line[] {
-  const isOver = (period: Period) => !facts.goesOn(period) && !facts.isCut(endingAt(period.toUnixMs, 0));
   const scope = facts.nodes.some(({ problem }) => problem !== null) ? ' on the nodes with a flight record' : '';
-  const served =
-    effect && isOver(effect) && !(effect.impact && facts.goesOn(widened(effect, NEAR_MS)))
-      ? [
-          line(
-            'recovery',
-            whole.toUnixMs - effect.toUnixMs <= NEAR_MS ? whole.toUnixMs : effect.toUnixMs,
-            `${effect.again ? 'this outage ended' : 'the effect on clients ended'}${scope}`,
-          ),
-        ]
-      : [];
-  if (!isOver(whole))
-    return [
-      ...served,
-      line(
-        'event',
-        Math.min(whole.toUnixMs, facts.nowUnixMs),
-        served.length > 0 ? 'the cause was still present' : 'the problem had not ended yet',
-      ),
-    ];
+  const served: Line[] = [];
+  if (effect && isOver(facts, effect) && !(effect.impact && facts.goesOn(widened(effect, NEAR_MS)))) {
+    const { toUnixMs } = whole.toUnixMs - effect.toUnixMs <= NEAR_MS ? whole : effect;
+    served.push(line('recovery', toUnixMs, `${effect.again ? 'this outage' : 'the effect on clients'} ended${scope}`));
+  }
+  const unresolved = served.length > 0 ? 'the cause was still present' : 'the problem had not ended yet';
+  if (!isOver(facts, whole)) return [...served, line('event', Math.min(whole.toUnixMs, facts.nowUnixMs), unresolved)];
   const last = endingAt(whole.toUnixMs, NEAR_MS);
-  const head =
-    highest(
-      facts.nodes.flatMap(({ samples }) => during(samples, last)),
-      ({ decidedUpTo }) => decidedUpTo,
-    ) ?? 0;
+  const head = highest(samplesIn(facts, last), ({ decidedUpTo }) => decidedUpTo) ?? 0;
   const caughtUp = facts.nodes.map(({ samples }) =>
     samples.find(
       (one) => one.toUnixMs >= whole.toUnixMs && one.hasQuorum && one.believedLeader && (one.decidedUpTo ?? 0) >= head,
     ),
   );
   if (caughtUp.includes(undefined)) return served;
-  return [
-    ...served,
-    line(
-      'recovery',
-      highest(caughtUp, (one) => one?.toUnixMs ?? null) ?? 0,
-      'every node was working and had caught up',
-    ),
-  ];
+  const atUnixMs = highest(caughtUp, (one) => one?.toUnixMs ?? null) ?? 0;
+  return [...served, line('recovery', atUnixMs, 'every node was working and had caught up')];
 }
 
-function samplesIn({ nodes }: IndexedFacts, period: Period): (Sample & { readonly node: NodeFacts })[] {
+function samplesInOrder({ nodes }: IndexedFacts, period: Period): (Sample & { readonly node: NodeFacts })[] {
   return nodes
     .flatMap((node) => during(node.samples, period).map((sample) => ({ ...sample, node })))
     .sort((a, b) => a.toUnixMs - b.toUnixMs);
@@ -169,7 +138,7 @@ const leaderIn = ({ nodes }: IndexedFacts, sample: Sample) =>
 function leaderChanges(facts: IndexedFacts, whole: Period): Line[] {
   const changes: Line[] = [];
   let last: { readonly leader: NodeFacts; readonly ballot: number } | undefined;
-  for (const sample of samplesIn(facts, {
+  for (const sample of samplesInOrder(facts, {
     fromUnixMs: whole.fromUnixMs - NEAR_MS,
     toUnixMs: whole.toUnixMs + AFTERMATH_MS,
   })) {
@@ -187,7 +156,7 @@ function leaderChanges(facts: IndexedFacts, whole: Period): Line[] {
 
 function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
   const atUnixMs = fromUnixMs - NEAR_MS;
-  const working = samplesIn(facts, endingAt(atUnixMs, NEAR_MS)).filter(({ hasQuorum }) => hasQuorum);
+  const working = samplesInOrder(facts, endingAt(atUnixMs, NEAR_MS)).filter(({ hasQuorum }) => hasQuorum);
   const leader = working.map((sample) => leaderIn(facts, sample)).findLast(Boolean);
   const count = new Set(working.map(({ node }) => node)).size;
   const nodes =
@@ -197,7 +166,7 @@ function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
 
 /** What the nodes noticed first, and at worst. */
 function signsIn(facts: IndexedFacts, whole: Period): Line[] {
-  const samples = samplesIn(facts, whole);
+  const samples = samplesInOrder(facts, whole);
   const cutOff = samples.find(({ hasQuorum }) => hasQuorum === 0);
   const failing = samples.find(({ failedWrites }) => failedWrites);
   const [slowest] = samples.filter(commitMs).sort((a, b) => (commitMs(b) ?? 0) - (commitMs(a) ?? 0));

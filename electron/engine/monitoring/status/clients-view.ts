@@ -1,10 +1,10 @@
 /** The judgement of client-service.ts for a cluster's status, with words and remedies. */
-import { type ClientsView, clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { clientStates, type ClientsView } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { pathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/shared/judgement/client-words.ts';
-import { isDueToDisks } from '../../../../cluster-node/shared/judgement/disk-waits.ts';
 import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { isDueToDisks } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type ClusterStatus, namesIn } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';

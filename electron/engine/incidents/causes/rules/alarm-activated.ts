@@ -1,7 +1,7 @@
 /** A client activated one of etcd's alarms. It is part of the replicated state, so no host is to blame. */
 import { type Cause, inJournal, weights } from '../cause.ts';
 import { alarmsFor } from '../endings.ts';
-import { isCurrent } from '../facts.ts';
+import { ifCounted } from '../facts.ts';
 import { episodesOf, periodOf } from '../periods.ts';
 
 export const alarmActivated: Cause = {
@@ -18,5 +18,5 @@ export const alarmActivated: Cause = {
         inJournal(alarm, alarm.node, `${alarm.node.name} refused puts because of the alarm.`),
       ),
     })),
-  against: (facts) => (isCurrent(facts) ? 'No node reported an activated alarm.' : null),
+  against: (facts) => ifCounted(facts, 'No node reported an activated alarm.'),
 };

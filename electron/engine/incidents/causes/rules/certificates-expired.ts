@@ -5,10 +5,10 @@ import { wayToRenew } from '../../../../contract/certificates.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { advice } from '../../../state/failures/pure/advice.ts';
 import { type Cause, type Found, inJournal } from '../cause.ts';
-import type { IndexedFacts, NodeFacts } from '../facts.ts';
+import { ifCounted, type IndexedFacts, type NodeFacts } from '../facts.ts';
 import { flawsOf, signOfFlaw } from '../links.ts';
 import { episodesOf, periodOf } from '../periods.ts';
-import { cannotConnect, ifCounted, probesOf, signOfRefusals, sinceFirstFailure, turnedAway } from '../refusals.ts';
+import { cannotConnect, probesOf, signOfRefusals, sinceFirstFailure, turnedAway } from '../refusals.ts';
 
 export const certificatesExpired: Cause = {
   explainsNothing: true,

@@ -3,13 +3,10 @@ import { excessesIn, formatHeld, type Resource } from '../../../../../cluster-no
 import { backlogTestFor } from '../backlog.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
-import type { IndexedFacts, NodeFacts, Sample } from '../facts.ts';
+import { type IndexedFacts, type NodeFacts, prolonged, type Sample, WINDOW_MS } from '../facts.ts';
 import { during, episodesOf, overlap, periodOf } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { times } from '../words.ts';
-
-/** Holdings are recorded every five seconds, so they may have lasted this much longer. */
-const WINDOW_MS = 5000;
 
 const charts = {
   watches: 'watchers',
@@ -24,7 +21,7 @@ export const clientHoarding: Cause = {
     const windows = facts.nodes.flatMap((node) => hoardingWindows(facts, node));
     return [...Map.groupBy(windows, ({ resource }) => resource)].flatMap(([resource, same]) =>
       episodesOf(same, WINDOW_MS).flatMap((episode) => {
-        const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
+        const period = prolonged(facts, episode);
         const what = resource === 'connections' ? 'connections' : 'requests';
         const refusals = (sample: Sample) =>
           what === 'requests' ? sample.overloadedCalls : sample.overLimitHandshakes;

@@ -86,120 +86,117 @@ function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolea
 
 const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
-/** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
-export const clientNetwork: Cause = {
-  ...ruleFor({
-    kinds: ['tcpRetransmits', 'brokenConnections'],
-    counted: 'TCP retransmissions or broken client connections',
-    effect: 'Some requests were delayed or lost',
-    symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
+export const clientRules = {
+  /** A short queue is how a lock works. */
+  lockContended: ruleFor({
+    kinds: ['abandonedLockWaits'],
+    counted: 'abandoned waits for a lock',
+    effect: 'Some clients could not acquire a lock',
+    symptomOf: ['lockHeld'],
+    describe: (_, { who, under, count }) => `${who} gave up ${times(count)} in the queue of a lock${under}`,
+  }),
+  /** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
+  clientNetwork: {
+    ...ruleFor({
+      kinds: ['tcpRetransmits', 'brokenConnections'],
+      counted: 'TCP retransmissions or broken client connections',
+      effect: 'Some requests were delayed or lost',
+      symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
+      describe: (facts, rise) => {
+        const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
+        if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
+        const abandoned =
+          rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
+        // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
+        const served = (period: Period) =>
+          total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
+        if (abandoned < 2 && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
+        const broken = total(rise.parts, (one) => one.brokenConnections);
+        if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
+        return rateIn(facts, rise, (one) => one.tcpRetransmits) < MIN_RETRANSMIT_RATE
+          ? null
+          : 'packets were lost between clients and nodes';
+      },
+    }),
+    losesRequests: true,
+  },
+  keyContended: ruleFor({
+    kinds: ['failedComparisons'],
+    counted: 'failed comparisons',
+    effect: 'Conditional writes kept failing',
     describe: (facts, rise) => {
-      const silentMs = ({ peers }: Sample) => highest(peers, (peer) => peer.silentMs);
-      if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
-      const abandoned = rateIn(facts, rise, (one) => one.abandonedCalls ?? one.timedOutCalls) * (lengthOf(rise) / 1000);
-      // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
-      const served = (period: Period) =>
-        total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
-      if (abandoned < 2 && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
-      const broken = total(rise.parts, (one) => one.brokenConnections);
-      if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
-      return rateIn(facts, rise, (one) => one.tcpRetransmits) < MIN_RETRANSMIT_RATE
-        ? null
-        : 'packets were lost between clients and nodes';
+      const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
+      const { prefixes, methods } = trafficIn(facts.nodes, rise);
+      // An attempt is a read and a transaction. Either list may lack the row.
+      const transactions = methods.find(({ method }) => method === 'KV/Txn')?.calls.ok ?? Infinity;
+      const attempts = Math.min(
+        transactions,
+        total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
+      );
+      if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * lengthOf(rise)) / 1000)) return null;
+      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${times(rise.count)}`;
     },
   }),
-  losesRequests: true,
-};
-
-export const requestsAbandoned = ruleFor({
-  kinds: ['abandonedCalls'],
-  counted: 'abandoned requests',
-  effect: 'Some requests were abandoned',
-  symptomOf: ['clientsLoad', 'requestRefused'],
-  describe: (facts, rise) => {
-    const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
-    const isPrompt = waitedMs < PATIENT_MS / 2 && !hasSlowed(facts, rise);
-    const isNetworkQuiet =
-      total(rise.parts, (one) => (one.tcpRetransmits ?? 0) + (one.brokenConnections ?? 0)) < rise.count / 2;
-    return isPrompt && isNetworkQuiet
-      ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
-      : null;
-  },
-});
-
-export const keyContended = ruleFor({
-  kinds: ['failedComparisons'],
-  counted: 'failed comparisons',
-  effect: 'Conditional writes kept failing',
-  describe: (facts, rise) => {
-    const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
-    const { prefixes, methods } = trafficIn(facts.nodes, rise);
-    // An attempt is a read and a transaction. Either list may lack the row.
-    const transactions = methods.find(({ method }) => method === 'KV/Txn')?.calls.ok ?? Infinity;
-    const attempts = Math.min(
-      transactions,
-      total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
-    );
-    if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * lengthOf(rise)) / 1000)) return null;
-    return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${times(rise.count)}`;
-  },
-});
-
-export const keysDeleted = ruleFor({
-  kinds: ['emptyReads'],
-  counted: 'reads that found no key',
-  effect: 'Reads found no key',
-  describe: (facts, rise) => {
-    const onset = widened(endingAt(rise.fromUnixMs, 0), NOTICE_MS);
-    const isRead = ({ prefix }: { prefix: string | null }) =>
-      prefix !== null &&
-      (rise.prefix === prefix ||
-        (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
-    const missed = `${rise.who} found no key ${times(rise.count)}`;
-    const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
-    if (expired.length > 0)
-      return `a lease of ${mainParty(expired).who} expired with its keys${rise.under}, and ${missed}`;
-    // A consumer that empties its own queue misses nothing.
-    const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(identityOf));
-    const deleted = clientEventsIn(facts, onset, 'deletedKeys').filter(
-      (row) => isRead(row) && !readers.has(identityOf(row)),
-    );
-    const mass = deletionsIn({ ...facts, ...onset }).find((one) => !rise.prefix || one.prefix === '' || isRead(one));
-    if (mass) return `${deletionInWords(mass).slice(0, -1)}, and ${missed}`;
-    return deleted.length > 0 ? `${mainParty(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
-  },
-  symptomOf: ['leasesRevoked', 'leasesExpired'],
-});
-
-/** Many leases are meant to expire, so their owner must have tried to use them afterwards. */
-export const leasesExpired = ruleFor({
-  kinds: ['expiredLeases'],
-  counted: 'expired leases with keys',
-  effect: 'Some clients lost their leases',
-  symptomOf: ['clientsLoad'],
-  describe: (facts, rise) => {
-    const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(identityOf));
-    const late = total(
-      conflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(identityOf(row))),
-      countOf,
-    );
-    return late < 2 ? null : `${rise.count} leases of ${rise.who}${rise.under} expired before they were renewed`;
-  },
-});
-
-/** A short queue is how a lock works. */
-export const lockContended = ruleFor({
-  kinds: ['abandonedLockWaits'],
-  counted: 'abandoned waits for a lock',
-  effect: 'Some clients could not acquire a lock',
-  symptomOf: ['lockHeld'],
-  describe: (_, { who, under, count }) => `${who} gave up ${times(count)} in the queue of a lock${under}`,
-});
-
-export const slowWatcher = ruleFor({
-  kinds: ['watchLagSeconds'],
-  counted: 'seconds in which a watch stream was behind',
-  effect: 'Some watches fell behind',
-  symptomOf: ['clientsLoad', 'clientHoarding'],
-  describe: (_, { who }) => `${who} read watch events more slowly than they were written`,
-});
+  /** Many leases are meant to expire, so their owner must have tried to use them afterwards. */
+  leasesExpired: ruleFor({
+    kinds: ['expiredLeases'],
+    counted: 'expired leases with keys',
+    effect: 'Some clients lost their leases',
+    symptomOf: ['clientsLoad'],
+    describe: (facts, rise) => {
+      const owners = new Set(clientEventsIn(facts, rise, 'expiredLeases').map(identityOf));
+      const late = total(
+        conflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(identityOf(row))),
+        countOf,
+      );
+      return late < 2 ? null : `${rise.count} leases of ${rise.who}${rise.under} expired before they were renewed`;
+    },
+  }),
+  keysDeleted: ruleFor({
+    kinds: ['emptyReads'],
+    counted: 'reads that found no key',
+    effect: 'Reads found no key',
+    describe: (facts, rise) => {
+      const onset = widened(endingAt(rise.fromUnixMs, 0), NOTICE_MS);
+      const isRead = ({ prefix }: { prefix: string | null }) =>
+        prefix !== null &&
+        (rise.prefix === prefix ||
+          (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
+      const missed = `${rise.who} found no key ${times(rise.count)}`;
+      const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
+      if (expired.length > 0)
+        return `a lease of ${mainParty(expired).who} expired with its keys${rise.under}, and ${missed}`;
+      // A consumer that empties its own queue misses nothing.
+      const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(identityOf));
+      const deleted = clientEventsIn(facts, onset, 'deletedKeys').filter(
+        (row) => isRead(row) && !readers.has(identityOf(row)),
+      );
+      const mass = deletionsIn({ ...facts, ...onset }).find((one) => !rise.prefix || one.prefix === '' || isRead(one));
+      if (mass) return `${deletionInWords(mass).slice(0, -1)}, and ${missed}`;
+      return deleted.length > 0 ? `${mainParty(deleted).who} deleted keys${rise.under}, and ${missed}` : null;
+    },
+    symptomOf: ['leasesRevoked', 'leasesExpired'],
+  }),
+  slowWatcher: ruleFor({
+    kinds: ['watchLagSeconds'],
+    counted: 'seconds in which a watch stream was behind',
+    effect: 'Some watches fell behind',
+    symptomOf: ['clientsLoad', 'clientHoarding'],
+    describe: (_, { who }) => `${who} read watch events more slowly than they were written`,
+  }),
+  requestsAbandoned: ruleFor({
+    kinds: ['abandonedCalls'],
+    counted: 'abandoned requests',
+    effect: 'Some requests were abandoned',
+    symptomOf: ['clientsLoad', 'requestRefused'],
+    describe: (facts, rise) => {
+      const waitedMs = median(rise.parts, ({ callP99Ms }) => callP99Ms) ?? 0;
+      const isPrompt = waitedMs < PATIENT_MS / 2 && !hasSlowed(facts, rise);
+      const isNetworkQuiet =
+        total(rise.parts, (one) => (one.tcpRetransmits ?? 0) + (one.brokenConnections ?? 0)) < rise.count / 2;
+      return isPrompt && isNetworkQuiet
+        ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${duration(waitedMs)}`
+        : null;
+    },
+  }),
+} satisfies Record<string, Cause>;

@@ -14,7 +14,7 @@ import { counted } from '../../../state/failures/pure/wording.ts';
 import { backlogTestFor, isBacklog } from '../backlog.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { mostly, trafficIn } from '../culprits.ts';
-import { commitMs, usualCommitMs } from '../effect.ts';
+import { commitMs, usualIn } from '../effect.ts';
 import {
   atWorst,
   eventsOf,
@@ -23,13 +23,17 @@ import {
   longestPauseMs,
   type NodeFacts,
   type Sample,
+  samplesIn,
   wasAway,
 } from '../facts.ts';
 import {
   admittedCalls,
+  clientBytes,
   demandOf,
   fixForMethod,
+  HEAVY_BYTES_PER_SECOND,
   mainSource,
+  received,
   type Source,
   sourceOfClient,
   sourceOfRise,
@@ -39,7 +43,7 @@ import { type Figure, highest, limitOver, lowest, median, total, usual } from '.
 import { duration } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
-const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
+const BYTES_PER_SECOND = { atLeast: HEAVY_BYTES_PER_SECOND, atMost: 50e6 };
 const SLOWER_RATIO = 2;
 const LASTING_MS = 1500;
 /** A client may rest between two large reads. */
@@ -73,25 +77,21 @@ function isFlooded(sample: Sample): boolean {
   return rate >= FLOOD.perSecond && (rate * tookMs) / 1000 >= FLOOD.concurrent && tookMs > 5 * ioMs;
 }
 
-/** Nodes of earlier releases count only the bytes of writes. */
-const bytes = ({ requestBytes, receivedBytes, sentBytes, spanMs }: Sample) =>
-  (((receivedBytes ?? requestBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
-
 export const clientsLoad: Cause = {
   needsFineSamples: true,
   find: (facts) => {
     // Summed over the cluster: clients that move from one node to another do not add load.
     const usually = (figure: Figure<Sample>) => total(facts.nodes, ({ samples }) => usual(samples, figure));
     const mostRequests = limitOver(usually(requests), REQUESTS_PER_SECOND);
-    const mostBytes = limitOver(usually(bytes), BYTES_PER_SECOND);
-    const slowMs = (usualCommitMs(facts) ?? 0) * SLOWER_RATIO;
+    const mostBytes = limitOver(usually(clientBytes), BYTES_PER_SECOND);
+    const slowMs = (usualIn(facts, commitMs) ?? 0) * SLOWER_RATIO;
     const usualCallMs = highest(facts.nodes, ({ samples }) => usual(samples, ({ callP99Ms }) => callP99Ms ?? 0));
     const slowCallMs = Math.max(SLOW_CALL_MS, (usualCallMs ?? 0) * SLOWER_RATIO);
     const busy = facts.nodes.flatMap((node) => {
       const isCostly = costlyReads(node);
       return node.samples.filter(
         (sample) =>
-          requests(sample) >= mostRequests || bytes(sample) >= mostBytes || isFlooded(sample) || isCostly(sample),
+          requests(sample) >= mostRequests || clientBytes(sample) >= mostBytes || isFlooded(sample) || isCostly(sample),
       );
     });
     // Those who read much may write nothing, and the writers may call another node.
@@ -99,11 +99,11 @@ export const clientsLoad: Cause = {
       (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
       (sample.callP99Ms ?? 0) > slowCallMs ||
       isFlooded(sample) ||
-      facts.nodes.some(({ samples }) => during(samples, sample).some((one) => (commitMs(one) ?? 0) > slowMs));
+      samplesIn(facts, sample).some((one) => (commitMs(one) ?? 0) > slowMs);
     const waves = episodesOf(busy, REST_MS)
       .filter(
         ({ parts }) =>
-          total(parts, lengthOf) >= LASTING_MS || parts.some((one) => bytes(one) >= BYTES_PER_SECOND.atMost),
+          total(parts, lengthOf) >= LASTING_MS || parts.some((one) => clientBytes(one) >= BYTES_PER_SECOND.atMost),
       )
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
       .filter((episode) => !isBacklog(facts, episode))
@@ -111,7 +111,7 @@ export const clientsLoad: Cause = {
     return episodesOf(waves, 0).map((group) => {
       const episode = { ...group, parts: group.parts.flatMap(({ parts }) => parts) };
       const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
-      const isByBytes = (median(episode.parts, bytes) ?? 0) >= mostBytes;
+      const isByBytes = (median(episode.parts, clientBytes) ?? 0) >= mostBytes;
       return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
     });
   },
@@ -119,7 +119,7 @@ export const clientsLoad: Cause = {
     // Under steady heavy load, the records cannot show how fast the cluster would be without it.
     isCurrent(facts) && facts.nodes.every(({ samples }) => (usual(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? atWorst(facts, requests, (rate) => {
-          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, bytes) ?? 0)} per second`;
+          const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, clientBytes) ?? 0)} per second`;
           return `Commits did not slow down after a rise in load; a node handled at most ${most}.`;
         })
       : null,
@@ -175,11 +175,11 @@ interface Shape {
 }
 
 function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usualRequests }: Shape): Found {
-  const samples = facts.nodes.map((node) => during(node.samples, widened(period, -1)));
+  const samples = samplesIn(facts, widened(period, -1));
   const rate = (figure: Figure<Sample>) =>
-    total(samples.flat(), (sample) => (figure(sample) ?? 0) * sample.spanMs) / lengthOf(period);
+    total(samples, (sample) => (figure(sample) ?? 0) * sample.spanMs) / lengthOf(period);
   const sent = rate(({ sentBytes, spanMs }) => ((sentBytes ?? 0) * 1000) / spanMs);
-  const isRead = !isByCount && (!isByBytes || sent > rate(bytes) / 2);
+  const isRead = !isByCount && (!isByBytes || sent > rate(clientBytes) / 2);
   const traffic = trafficIn(facts.nodes, period);
   const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
@@ -191,11 +191,11 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
     text: `One request from ${caller} transferred ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
   };
   const fix = fixForMethod(traffic, isByCount ? admittedCalls : rankings.bytes) ?? (isRead ? PAGINATE : SEND_LESS);
-  const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
+  const waiting = highest(samples, ({ pendingRequests }) => pendingRequests) ?? 0;
   return {
     ...periodOf(period),
     nodes: [],
-    text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes) - sent)} per second`}`,
+    text: `clients ${isRead ? did : `sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(clientBytes) - sent)} per second`}`,
     ...(isByCount || isByBytes
       ? blame(facts, period, { traffic, isByCount, fix })
       : {
@@ -242,7 +242,6 @@ function blame(
   if (!isMostlyEvents(traffic)) return naming(main, fix);
   const held = traffic.holdings?.filter((one) => main?.rows.some((row) => clientKey(row) === clientKey(one)));
   const amount = total(held ?? [], ({ watches }) => watches);
-  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
   const maxBytesPerWatch = total(traffic.clients, received) * EVENT_TO_WRITE_RATIO;
   const copies = total(main?.rows ?? [], ({ sentBytes }) => sentBytes) / maxBytesPerWatch;
   if (main && amount >= MANY_WATCHES && (isByCount || copies > 1)) {

@@ -1,6 +1,7 @@
 /** Clients were refused again and again for who they are: their user, its permissions, or their certificate. */
 import type { Cause } from '../cause.ts';
-import { ifCounted, signOfRefusals, turnedAway } from '../refusals.ts';
+import { ifCounted } from '../facts.ts';
+import { signOfRefusals, turnedAway } from '../refusals.ts';
 
 export const clientsUnauthorized: Cause = {
   explainsNothing: true,

@@ -1,6 +1,6 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { BUSY_CPU_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import { waitsForCpu } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { STARVED_RATIO, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
 import {
@@ -12,21 +12,16 @@ import {
   standsOut,
   wasAway,
 } from '../facts.ts';
+import { clientBytes, HEAVY_BYTES_PER_SECOND } from '../load-source.ts';
 import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { signAbove } from '../signs.ts';
 import { type Figure, median, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
-const DENIED_RATIO = 0.4;
 const STOLEN_RATIO = 0.2;
 /** A sample of ten seconds counts if half of it was bad. */
 const JUDGED_MS = 5000;
 const LEAST_DENIED_MS = 1200;
-/** A node that moves this much for its clients wants more CPU than the others, so it also waits more. */
-const LOADED_BYTES_PER_SECOND = 2e6;
-
-const clientBytes = ({ receivedBytes, sentBytes, spanMs }: Sample) =>
-  (((receivedBytes ?? 0) + (sentBytes ?? 0)) * 1000) / spanMs;
 
 /**
  * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
@@ -37,7 +32,7 @@ function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: Samp
   return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (pauseMs ?? 0));
 }
 
-const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * DENIED_RATIO;
+const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * STARVED_RATIO;
 
 export const cpuStarved: Cause = {
   needsFineSamples: true,
@@ -85,8 +80,8 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
   const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
-  const ownLoad =
-    (median(episode.parts, clientBytes) ?? 0) >= LOADED_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
+  // A node under heavy load needs more CPU than the others, so it also waits more.
+  const ownLoad = (median(episode.parts, clientBytes) ?? 0) >= HEAVY_BYTES_PER_SECOND ? (['clientsLoad'] as const) : [];
   const isStolen = (stolen ?? 0) >= STOLEN_RATIO;
   return {
     ...periodOf(episode),

@@ -3,21 +3,19 @@ import { isConsole } from '../../../../../cluster-node/shared/contract/clients/c
 import { mergeCompactions } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
-import type { IndexedFacts } from '../facts.ts';
+import { MAX_GAP_MS } from '../conflicts.ts';
+import { countOf } from '../experience.ts';
+import { type IndexedFacts, prolonged, WINDOW_MS } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
-import { during, episodesOf, periodOf, widened } from '../periods.ts';
+import { during, episodesOf, widened } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { duration, times } from '../words.ts';
 
 /** If this much history remains, the fault lies with the client that asks for older revisions. Kubernetes keeps 5 min. */
 const RECENT_MS = 30_000;
-/** Covers a job that runs once a minute. */
-const MAX_GAP_MS = 70_000;
 /** An operator who frees space compacts twice. */
 const MIN_COMPACTIONS = 3;
 const MIN_FAILURES = 3;
-/** The lists are recorded every five seconds, so failures may have lasted this much longer. */
-const WINDOW_MS = 5000;
 
 const failuresIn = ({ nodes }: IndexedFacts) =>
   nodes.flatMap(({ traffic }) => traffic.filter(({ compactedCalls }) => compactedCalls));
@@ -38,10 +36,10 @@ export const historyCompacted: Cause = {
     episodesOf(failuresIn(facts), MAX_GAP_MS).flatMap((episode) => {
       const failures = total(episode.parts, ({ compactedCalls = 0 }) => compactedCalls);
       const compactions = earlyCompactions(facts, widened(episode, WINDOW_MS));
-      const count = total(compactions, (one) => one.count);
+      const count = total(compactions, countOf);
       if (failures < MIN_FAILURES || count < MIN_COMPACTIONS) return [];
-      const client = mainSource(mergeCompactions(compactions), (one) => one.count)?.name;
-      const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + WINDOW_MS, facts.nowUnixMs) };
+      const client = mainSource(mergeCompactions(compactions), countOf)?.name;
+      const period = prolonged(facts, episode);
       const failed = `reads asked for a compacted revision ${times(failures)}`;
       return {
         ...period,

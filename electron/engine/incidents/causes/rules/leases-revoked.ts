@@ -3,8 +3,10 @@ import { identityOf } from '../../../../../cluster-node/shared/contract/clients/
 import { mergeConflicts } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
 import { areConflictsRecorded, conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { countOf } from '../experience.ts';
+import { prolonged } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
-import { episodesOf, periodOf } from '../periods.ts';
+import { episodesOf } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { times } from '../words.ts';
 
@@ -13,13 +15,11 @@ const MIN_REVOCATIONS = 3;
 /** An owner notices at its next renewal. etcd's sessions renew every 20 s by default. */
 const RENEWAL_MS = 20_000;
 
-const countOf = ({ count }: { count: number }) => count;
-
 export const leasesRevoked: Cause = {
   explainsNothing: true,
   find: (facts) =>
     episodesOf(conflictsIn(facts, 'revokedLease'), MAX_GAP_MS).flatMap((episode) => {
-      const period = { ...periodOf(episode), toUnixMs: Math.min(episode.toUnixMs + RENEWAL_MS, facts.nowUnixMs) };
+      const period = prolonged(facts, episode, RENEWAL_MS);
       const revoked = total(episode.parts, countOf);
       const revokers = new Set(episode.parts.map(identityOf));
       // A client that revokes a lease and then renews it harms only itself.

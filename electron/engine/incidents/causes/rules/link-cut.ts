@@ -1,5 +1,6 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 
+import { LONG_PAUSE_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Cause, inJournal, type Silence } from '../cause.ts';
 import {
@@ -18,8 +19,6 @@ import { duration } from '../words.ts';
 
 /** A starved node can leave one of its connections unread for this long. */
 const UNREAD_MS = 4000;
-/** A node that keeps pausing for this long can lose its connections and be too slow to establish new ones. */
-const STALLING_MS = 250;
 /** A new connection, or a burst of data, can delay heartbeats by this many round trips. */
 const DELAY_TRIPS = 4;
 const SURROUNDING_MS = 10_000;
@@ -33,9 +32,10 @@ function isOnlyDelayed(link: LinkEpisode): boolean {
   );
 }
 
+/** A node that keeps pausing can lose its connections and be too slow to establish new ones. */
 const hasStallingEnd = (link: LinkEpisode) =>
   [link.sender, link.receiver].some(
-    ({ samples }) => (median(during(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= STALLING_MS,
+    ({ samples }) => (median(during(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_PAUSE_MS,
   );
 
 /** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
@@ -72,7 +72,7 @@ export const linkCut: Cause = {
         };
       }),
   isFoundAsAnother: hasFlaws,
-  sign: (facts) => signOfInterruption(facts),
+  sign: signOfInterruption,
   against: (facts) =>
     reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

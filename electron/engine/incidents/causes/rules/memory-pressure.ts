@@ -4,6 +4,7 @@ import {
   FULL_MEMORY_RATIO,
   LONG_PAUSE_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { isGroupFull, isMemoryFull, STARVED_RATIO } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
@@ -16,15 +17,12 @@ import { duration, percent } from '../words.ts';
 
 const FULL_HEAP_RATIO = 0.9;
 const BLIND_MS = 2000;
-const LATE_RATIO = 0.4;
 /** The kernel counts only part of a stall as waiting for memory, and the rest as waiting for the disk or a CPU. */
 const WAITING_RATIO = 0.2;
 const BETWEEN_STALLS_MS = 5000;
 
-const isGroupFull = ({ cgroupMemoryRatio }: Sample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
-const isFull = (sample: Sample) => isGroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
 const isStalled = ({ longestPauseMs, lateMs, spanMs }: Sample) =>
-  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * LATE_RATIO;
+  (longestPauseMs ?? 0) >= LONG_PAUSE_MS || (lateMs ?? 0) >= spanMs * STARVED_RATIO;
 
 export const memoryPressure: Cause = {
   find: (facts) => facts.nodes.flatMap(stallsOf),
@@ -84,7 +82,7 @@ function waitedBetween(before: Sample | undefined, after: Sample | undefined): n
   return waitedMs >= (after.toUnixMs - before.toUnixMs) * WAITING_RATIO ? waitedMs : 0;
 }
 
-const fullOf = (...samples: (Sample | undefined)[]) => samples.flatMap((one) => (one && isFull(one) ? one : []));
+const fullOf = (...samples: (Sample | undefined)[]) => samples.flatMap((one) => (one && isMemoryFull(one) ? one : []));
 
 function memoryStalls(node: NodeFacts): Stall[] {
   const { samples, standstill, present } = node;

@@ -9,8 +9,8 @@ import { asSentence } from '../../../state/failures/pure/wording.ts';
 import { type Cause, type Found, inChart, inJournal, nodeSeries, weights } from '../cause.ts';
 import { mostly, neighbourOf, remarks, trafficIn } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
-import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
-import { mainSource, withUnlisted } from '../load-source.ts';
+import { type IndexedFacts, type NodeFacts, samplesIn, wasAway } from '../facts.ts';
+import { mainSource, received, withUnlisted } from '../load-source.ts';
 import { during, endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
 import { highest, total } from '../statistics.ts';
 import { namesOf } from '../words.ts';
@@ -88,7 +88,6 @@ function quotaTaker(node: NodeFacts, period: Period): string | undefined {
 
 type Filling = Pick<Found, 'text' | 'remark'> & { readonly demand: Demand };
 
-const samplesIn = ({ nodes }: IndexedFacts, period: Period) => nodes.flatMap(({ samples }) => during(samples, period));
 const sizeIn = (facts: IndexedFacts, period: Period) =>
   highest(samplesIn(facts, period), ({ storeBytes }) => storeBytes) ?? SMALLEST_QUOTA_BYTES;
 
@@ -121,7 +120,6 @@ function growthBefore(facts: IndexedFacts, period: Period): Period {
 
 function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const traffic = withUnlisted(trafficIn(facts.nodes, growthBefore(facts, period)));
-  const received = ({ receivedBytes }: { readonly receivedBytes: number }) => receivedBytes;
   const source = mainSource(traffic.clients, received, total(traffic.methods, received));
   // The lists do not say who called which method, so the bytes of all other methods may be this client's.
   const otherBytes = total(

@@ -1,11 +1,12 @@
 /** The causes that a node reports itself, by an exit or an alarm. The catalog says which ones belong to each cause. */
-import type { Cause } from '../cause.ts';
+import { type Cause, type Found, inJournal } from '../cause.ts';
 import { neighbourOf } from '../culprits.ts';
 import { alarmed, endings, exitsAndAlarms, hasFailed, ifExitsAreKnown } from '../endings.ts';
-import { isCurrent } from '../facts.ts';
+import { ifCounted, isCurrent, type NodeFacts } from '../facts.ts';
 import { ifLinksAreKnown } from '../links.ts';
 import { endingAt } from '../periods.ts';
 import { cannotConnect } from '../refusals.ts';
+import { signOnHost } from '../signs.ts';
 import { memoryInUse, signOfFullMemory } from './memory-pressure.ts';
 
 const STOPPING = [
@@ -20,7 +21,12 @@ const STOPPING = [
 /** A node that is short of memory checks twice in this time which program holds it. */
 const NEIGHBOUR_CHECK_MS = 60_000;
 
-export const reported = {
+/** The rule of a cause that has no other evidence. `text` rules it out, if `ifKnown` allows that. */
+function reported(ifKnown: typeof ifExitsAreKnown, text: string): Cause {
+  return { find: exitsAndAlarms, against: (facts) => ifKnown(facts, text) };
+}
+
+export const exitRules = {
   hostRestarted: {
     find: (facts) => endings(facts, 'hostRestarted'),
     // After an exit with an error, the record does not say whether the host also restarted.
@@ -35,9 +41,11 @@ export const reported = {
     sign: signOfFullMemory,
     against: memoryInUse,
   },
-  accessDenied: {
-    find: (facts) => exitsAndAlarms(facts, 'accessDenied'),
-    against: (facts) => ifExitsAreKnown(facts, 'No node reported being denied access to its data.'),
+  accessDenied: reported(ifExitsAreKnown, 'No node reported being denied access to its data.'),
+  diskFailed: {
+    find: (facts) => [...exitsAndAlarms(facts, 'diskFailed'), ...facts.nodes.flatMap(readOnlyDisk)],
+    sign: (facts) => signOnHost(facts, ['drive', 'array']),
+    against: (facts) => ifExitsAreKnown(facts, 'No node encountered a disk error or a read-only file system.'),
   },
   outOfDescriptors: {
     find: (facts) => [
@@ -46,10 +54,7 @@ export const reported = {
     ],
     against: (facts) => ifExitsAreKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
   },
-  filesUnusable: {
-    find: (facts) => exitsAndAlarms(facts, 'filesUnusable'),
-    against: (facts) => ifExitsAreKnown(facts, 'No node failed to load its key, certificates or configuration.'),
-  },
+  filesUnusable: reported(ifExitsAreKnown, 'No node failed to load its key, certificates or configuration.'),
   dataLost: {
     find: (facts) => exitsAndAlarms(facts, 'dataLost'),
     against: (facts) =>
@@ -69,17 +74,24 @@ export const reported = {
     isFoundAsAnother: hasFailed,
     against: () => 'No node recorded a clean shutdown.',
   },
-  addressChanged: {
-    find: (facts) => exitsAndAlarms(facts, 'addressChanged'),
-    against: (facts) => ifLinksAreKnown(facts, 'No node reported that its host lost its address.'),
-  },
-  nameUnresolved: {
-    find: (facts) => exitsAndAlarms(facts, 'nameUnresolved'),
-    against: (facts) => ifLinksAreKnown(facts, "No node reported that a peer's name does not resolve."),
-  },
-  alarmRaised: {
-    explainsNothing: true,
-    find: (facts) => alarmed(facts, 'alarmRaised'),
-    against: (facts) => (isCurrent(facts) ? 'No node reported any other alarm.' : null),
-  },
 } satisfies Record<string, Cause>;
+
+export const addressRules = {
+  addressChanged: reported(ifLinksAreKnown, 'No node reported that its host lost its address.'),
+  nameUnresolved: reported(ifLinksAreKnown, "No node reported that a peer's name does not resolve."),
+};
+
+export const alarmRaised: Cause = {
+  ...reported(ifCounted, 'No node reported any other alarm.'),
+  explainsNothing: true,
+};
+
+/** A node that has nothing to write runs on. Only its record has ended. */
+function readOnlyDisk(node: NodeFacts): Found[] {
+  const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
+  if (!present?.isDiskReadOnly || lastRun !== null) return [];
+  const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };
+  const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} does not accept writes.`)];
+  const text = `the file system of ${name} on ${hostName} was read-only`;
+  return [{ ...period, nodes: [node], text, evidence }];
+}

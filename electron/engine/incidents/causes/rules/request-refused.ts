@@ -1,10 +1,10 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { trafficIn } from '../culprits.ts';
-import { type IndexedFacts, repeatedIn, type Sample } from '../facts.ts';
+import { ifCounted, type IndexedFacts, repeatedIn, type Sample } from '../facts.ts';
 import { mainSource } from '../load-source.ts';
 import { periodOf } from '../periods.ts';
-import { ifCounted, signOfRefusals, turnedAway } from '../refusals.ts';
+import { signOfRefusals, turnedAway } from '../refusals.ts';
 import { total } from '../statistics.ts';
 
 export const requestRefused: Cause = {

@@ -4,10 +4,10 @@ import { isCoarse } from '../../../../../cluster-node/shared/contract/calls/reco
 import {
   DISK_HANGS_AFTER_MS,
   LONG_SYNC_MS,
-  PAUSES_PER_SYNC,
   SLOW_SYNC_MS,
   STALLED_SYNC_MS,
 } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { isSyncStalled, pausesExplainSyncs } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
@@ -70,7 +70,7 @@ export const slowDisk: Cause = {
 function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
   // A sync that was interrupted by a pause may end in the next sample.
   const isStalled = (sample: Sample) =>
-    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALLED_SYNC_MS;
+    isSyncStalled(sample.longestSyncMs ?? 0, longestPauseMs(node, widened(sample, 100)));
   const slow = node.samples.filter(
     (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
   );
@@ -84,6 +84,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
   const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
   const did = isSteady ? `took ${duration(medianMs)} per sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
+  const mayBeStarved = pausesExplainSyncs(medianMs, longestPauseMs(node, episode));
   const usually = duration(usual(node.samples, typicalMs));
   return {
     ...periodOf(episode),
@@ -102,9 +103,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
-      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC
-        ? []
-        : (['memoryPressure', 'cpuStarved'] as const)),
+      ...(mayBeStarved ? (['memoryPressure', 'cpuStarved'] as const) : []),
       ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : (['snapshot', 'clientsLoad'] as const)),
     ],
   };

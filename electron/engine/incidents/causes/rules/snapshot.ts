@@ -1,6 +1,7 @@
 /** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
 
 import { type Cause, inJournal } from '../cause.ts';
+import { SLOW_COMMIT_MS } from '../effect.ts';
 import { ifExitsAreKnown } from '../endings.ts';
 import { eventsOf } from '../facts.ts';
 import { episodesOf, lengthOf, periodOf } from '../periods.ts';
@@ -8,7 +9,6 @@ import { duration, namesOf } from '../words.ts';
 
 /** A snapshot is recorded when it ends, so commits that were slow this recently may be due to one that still runs. */
 const RUNNING_MS = 15_000;
-const SLOW_COMMIT_MS = 50;
 
 export const snapshot: Cause = {
   isRoutine: true,
@@ -26,7 +26,8 @@ export const snapshot: Cause = {
     ),
   against: (facts) =>
     facts.samples.some(
-      ({ atUnixMs, commitP99Ms }) => facts.nowUnixMs - atUnixMs < RUNNING_MS && (commitP99Ms ?? 0) >= SLOW_COMMIT_MS,
+      ({ atUnixMs, commitP99Ms }) =>
+        facts.nowUnixMs - atUnixMs < RUNNING_MS && (commitP99Ms ?? 0) >= SLOW_COMMIT_MS.atLeast,
     )
       ? null
       : ifExitsAreKnown(facts, 'No node finished a snapshot.'),

@@ -1,13 +1,8 @@
 /** Makes the judge's evidence from what the nodes have recorded at one moment. */
-import { stops } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
-import {
-  DISK_HANGS_AFTER_MS,
-  FULL_CGROUP_RATIO,
-  FULL_MEMORY_RATIO,
-  SLOW_SYNC_MS,
-} from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { servingIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
+import { stops } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { earlierReport, STALLED_MS } from '../../../../../cluster-node/shared/judgement/client-service.ts';
 import {
   type Absence,
@@ -15,8 +10,8 @@ import {
   type NodeEvidence,
   type NodeReport,
   silenceLimitMs,
-  waitsForCpu,
 } from '../../../../../cluster-node/shared/judgement/evidence.ts';
+import { isMemoryFull, waitsForCpu } from '../../../../../cluster-node/shared/judgement/stalls.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
 import type { NodeMoment } from './node-player.ts';
 
@@ -81,8 +76,7 @@ export function recordedEvidence(
 }
 
 function shortageIn(sample: RecordedSample): NodeEvidence['shortage'] {
-  const { cgroupMemoryRatio, memoryUsedRatio } = sample;
-  if ((cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO || (memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO) return 'memory';
+  if (isMemoryFull(sample)) return 'memory';
   return waitsForCpu(sample) ? 'cpu' : undefined;
 }
 

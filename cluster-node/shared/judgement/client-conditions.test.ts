@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Situation } from './condition.ts';
-import { largeHoldersIn } from './large-holders.ts';
+import { largeHoldersIn } from './client-conditions.ts';
 
 const holding = {
   address: '10.0.0.7',

@@ -1,0 +1,61 @@
+/** Decides what a node waits for: its disk, a CPU, memory or a quorum. Live and recorded evidence both use these tests. */
+import type { RecordedSample } from '../contract/calls/recording.ts';
+import type { ClientFinding } from '../contract/clients/client-service.ts';
+import {
+  FULL_CGROUP_RATIO,
+  FULL_MEMORY_RATIO,
+  LONG_SYNC_MS,
+  PAUSES_PER_SYNC,
+  SLOW_SYNC_MS,
+  STALLED_SYNC_MS,
+} from '../contract/common/conditions.ts';
+import type { Evidence, NodeEvidence } from './evidence.ts';
+
+/** A process is starved if it cannot run for this share of the time. */
+export const STARVED_RATIO = 0.4;
+/** After a stall of this length, even a well-behaved client may have many pending requests. */
+export const BACKLOG_AFTER_MS = 1000;
+
+/** An overload can slow a disk down, so only a hanging disk counts as its cause. */
+export function isDueToDisks({ kind, memberSlots }: ClientFinding, { nodes }: Evidence): boolean {
+  if (kind !== 'unanswered' && kind !== 'overloaded') return false;
+  const waits = ({ isDiskHanging, slowSyncMs = 0 }: NodeEvidence) =>
+    isDiskHanging || (kind === 'unanswered' && slowSyncMs >= LONG_SYNC_MS);
+  return memberSlots.every((slot) => nodes.some((node) => node.memberSlot === slot && waits(node)));
+}
+
+/** The measured time of a sync includes any pause of the process. */
+export const isSyncStalled = (syncMs: number, pauseMs: number) => syncMs - pauseMs >= STALLED_SYNC_MS;
+
+/** A node times its own syncs, so they appear slow while its process cannot run. */
+export const pausesExplainSyncs = (medianMs: number, pauseMs: number) => medianMs <= pauseMs * PAUSES_PER_SYNC;
+
+/** A node detects a busy host by the time that its own thread waits. */
+export const waitsForCpu = ({ cpuWaitMs, spanMs }: Pick<RecordedSample, 'cpuWaitMs' | 'spanMs'>) =>
+  (cpuWaitMs ?? 0) >= STARVED_RATIO * spanMs;
+
+export const isGroupFull = ({ cgroupMemoryRatio }: RecordedSample) => (cgroupMemoryRatio ?? 0) >= FULL_CGROUP_RATIO;
+export const isMemoryFull = (sample: RecordedSample) =>
+  isGroupFull(sample) || (sample.memoryUsedRatio ?? 0) >= FULL_MEMORY_RATIO;
+
+/** A pause of the node does not count, because a client's costly request may have caused it. */
+export function backlogMsOf(waitMs: number, pauseMs: number): number {
+  return waitMs - pauseMs >= BACKLOG_AFTER_MS ? waitMs - pauseMs : 0;
+}
+
+/** What requests may wait for at a node. The status measures it live, and explanations read it from flight records. */
+export interface Waits {
+  readonly medianSyncMs: number;
+  readonly isSyncStalled: boolean;
+  readonly areCommitsStalled: boolean;
+}
+
+/** Whether requests accumulate at a node through no fault of their clients. `all` includes that node. */
+export function hasBacklog(own: Waits, all: readonly Waits[]): boolean {
+  const waitsForDisk = (one: Waits) => one.isSyncStalled || one.medianSyncMs >= SLOW_SYNC_MS;
+  return (
+    waitsForDisk(own) ||
+    2 * all.filter(waitsForDisk).length >= all.length ||
+    all.some(({ areCommitsStalled }) => areCommitsStalled)
+  );
+}
