@@ -108,13 +108,32 @@ test('a lock is not ruled out by a node that does not count waits', () => {
   expect(explain(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
 });
 
-test('a wait that began long before the period is reported without an effect', () => {
+function waitFromSecond10() {
   const window = count('lockWaitSeconds', 'shop', 1);
-  window.spanMs = 200_000;
-  window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 200, revision: 7, prefix: 'billing/' }];
-  const { sentence, effect } = explain(facts);
-  expect(sentence).toMatch(/jobs.*shop.*standby/);
-  expect(effect).toBeNull();
+  set({ lockWaitSeconds: 1 }, 11);
+  window.spanMs = 30_000;
+  window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 30, revision: 7, prefix: 'billing/' }];
+  return window;
+}
+
+test('a standby is nothing unusual, but a stuck lock is not ruled out', () => {
+  waitFromSecond10();
+  const { sentence, notKnown } = explain(facts);
+  expect(sentence).toContain('nothing unusual');
+  expect(notKnown.join()).toMatch(/jobs.*shop.*standby/);
+});
+
+test('a growing queue is no standby', () => {
+  waitFromSecond10();
+  set({ lockWaitSeconds: 4 }, 30);
+  expect(named()).toEqual(['lockHeld']);
+});
+
+test('a client that waits for a lock that used to change hands is no standby', () => {
+  const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
+  const earlier = { ...waitFromSecond10(), atUnixMs: at(10), spanMs: 5000, conflicts: [], events };
+  node(2).traffic?.unshift(earlier);
+  expect(named()).toEqual(['lockHeld']);
 });
 
 test.each([

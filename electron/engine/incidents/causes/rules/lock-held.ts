@@ -1,56 +1,33 @@
 /** A client kept a lock while others waited for it. */
 import { clientName } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { conflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
-import { type Cause, inChart, nodeSeries, weights } from '../cause.ts';
+import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
+import { type Conflict, conflictKey } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { conflictsIn, MAX_GAP_MS } from '../conflicts.ts';
+import { trafficIn } from '../culprits.ts';
 import { clientEventsIn, countOf, ifNone, mainParty } from '../experience.ts';
-import { episodesOf, lengthOf, periodOf } from '../periods.ts';
-import { total } from '../statistics.ts';
+import { type IndexedFacts, samplesIn } from '../facts.ts';
+import { during, endingAt, episodesOf, lengthOf, overlap, periodOf } from '../periods.ts';
+import { highest, total } from '../statistics.ts';
 import { times } from '../words.ts';
 
 const MIN_WAITS = 2;
 /** Longer than two recording intervals, which a short hold can straddle. */
 const MIN_HELD_MS = 12_000;
-const STANDBY_MS = 120_000;
+/** A lock that was released within this time before a wait is meant to change hands. */
+const TURNOVER_MS = 60_000;
+/** Standbys do not multiply, so this many additional waiters are a queue. */
+const MIN_NEW_WAITERS = 2;
 
 export const lockHeld: Cause = {
   explainsNothing: true,
-  find: (facts) =>
-    [...Map.groupBy(conflictsIn(facts, 'heldLock'), conflictKey).values()]
-      .flatMap((sameHold) => episodesOf(sameHold, MAX_GAP_MS))
-      .flatMap((episode) => {
-        const [holder] = episode.parts;
-        const waits = total(episode.parts, countOf);
-        if (!holder || waits < MIN_WAITS || lengthOf(episode) < MIN_HELD_MS) return [];
-        const client = clientName(holder);
-        const events = clientEventsIn(facts, episode, 'abandonedLockWaits', 'lockWaitSeconds', 'busyLocks').filter(
-          ({ prefix }) => prefix === holder.prefix,
-        );
-        // Earlier releases record a holder only when a request gives up.
-        const abandoned =
-          holder.prefix === undefined
-            ? waits
-            : total(events, (one) => (one.kind === 'abandonedLockWaits' ? one.count : 0));
-        // The records cannot distinguish a standby from a patient client behind a stuck lock, so no harm is claimed.
-        const mayBeStandby = abandoned === 0 && episode.fromUnixMs < facts.fromUnixMs - STANDBY_MS;
-        const waited = `${mainParty(events).who} ${abandoned > 0 ? `gave up waiting for the lock ${times(abandoned)}` : 'waited for the lock'}`;
-        // The release is not recorded, so the hold counts as ongoing until the next wait is overdue.
-        const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + lengthOf(episode) / (waits - 1);
-        return {
-          ...periodOf(episode),
-          ...(isOngoing && { toUnixMs: facts.nowUnixMs }),
-          nodes: [],
-          text: `the client ${client} kept the lock${holder.prefix ? ` under "${holder.prefix}"` : ''} that it requested at revision ${holder.revision}`,
-          remark: mayBeStandby ? `${waited}, which is normal only for a standby` : waited,
-          ...(!mayBeStandby && {
-            harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients },
-          }),
-          evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
-          details: { who: client },
-        };
-      }),
-  sign: ({ samples }) =>
-    samples.some((one) => one.lockWaitSeconds || one.busyLocks) ? 'a client waited for a lock' : null,
+  find: (facts) => holdsIn(facts).filter(({ harm }) => harm),
+  sign: (facts) => {
+    const hold = holdsIn(facts).find((one) => overlap(one, facts));
+    if (hold) return `${hold.text}, and ${hold.remark}, which is normal only for a standby`;
+    return facts.samples.some((one) => one.lockWaitSeconds || one.busyLocks) ? 'a client waited for a lock' : null;
+  },
   // A client that polls a lock of its own design shows only as failed comparisons.
   against: (facts) =>
     ifNone(
@@ -59,3 +36,51 @@ export const lockHeld: Cause = {
       'No client waited for a lock, or failed to take one. Elections are not counted.',
     ),
 };
+
+function holdsIn(facts: IndexedFacts): Found[] {
+  return [...Map.groupBy(conflictsIn(facts, 'heldLock'), conflictKey).values()]
+    .flatMap((sameHold) => episodesOf(sameHold, MAX_GAP_MS))
+    .flatMap((episode) => {
+      const [holder] = episode.parts;
+      const waits = total(episode.parts, countOf);
+      if (!holder || waits < MIN_WAITS || lengthOf(episode) < MIN_HELD_MS) return [];
+      const { prefix, revision } = holder;
+      const who = clientName(holder);
+      const events = (...kinds: ClientEventKind[]) =>
+        clientEventsIn(facts, episode, ...kinds).filter((one) => one.prefix === prefix);
+      // Earlier releases record a holder only when a request gives up.
+      const abandoned = prefix === undefined ? waits : total(events('abandonedLockWaits'), countOf);
+      const waiter = mainParty(events('abandonedLockWaits', 'lockWaitSeconds', 'busyLocks')).who;
+      const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${times(abandoned)}` : 'waited for the lock'}`;
+      // The release is not recorded, so the hold counts as ongoing until the next wait is overdue.
+      const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + lengthOf(episode) / (waits - 1);
+      const isHarmful = abandoned > 0 || !isStandby(facts, holder);
+      return {
+        ...periodOf(episode),
+        ...(isOngoing && { toUnixMs: facts.nowUnixMs }),
+        nodes: [],
+        text: `the client ${who} kept the lock${prefix ? ` under "${prefix}"` : ''} that it requested at revision ${revision}`,
+        remark: waited,
+        ...(isHarmful && { harm: { text: 'Some clients could not acquire a lock', weight: weights.someClients } }),
+        evidence: [inChart(episode, nodeSeries(facts.nodes, 'leases'), `In this time, ${waited}.`)],
+        details: { who },
+      };
+    });
+}
+
+/** A standby was already waiting before the period, at a lock that does not change hands. `first`: its first wait. */
+function isStandby(facts: IndexedFacts, first: Conflict & Period): boolean {
+  const before = { fromUnixMs: first.fromUnixMs, toUnixMs: facts.fromUnixMs };
+  const wasWaiting =
+    first.fromUnixMs < facts.fromUnixMs &&
+    samplesIn(facts, before).some((one) => one.toUnixMs <= facts.fromUnixMs && (one.lockWaitSeconds || one.busyLocks));
+  const waiters = (period: Period) =>
+    total(facts.nodes, ({ samples }) =>
+      highest(during(samples, period), (one) => ((one.lockWaitSeconds ?? 0) * 1000) / one.spanMs),
+    );
+  const earlier = endingAt(first.fromUnixMs - 1, TURNOVER_MS);
+  const wasReleased =
+    clientEventsIn(facts, earlier, 'deletedKeys').some(({ prefix }) => prefix === first.prefix) ||
+    trafficIn(facts.nodes, earlier).methods.some(({ method }) => method === 'Lock/Unlock');
+  return wasWaiting && !wasReleased && waiters(facts) < waiters(before) + MIN_NEW_WAITERS;
+}
