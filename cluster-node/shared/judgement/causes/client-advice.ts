@@ -53,7 +53,8 @@ function provideMore(setting: keyof Capacities, { settings, crowdedHosts }: Dema
   return [[`${raises[setting]} and apply the plan.`, [{ kind, setting, ...(value && { value }) }, 'applyPlan']]];
 }
 
-function useLess({ resource, client, isLeak, rate = 0, fix = resources[resource][0] }: Demand): Step {
+function useLess({ resource, client, isLeak, isEndedByLimit, rate = 0, fix = resources[resource][0] }: Demand): Step {
+  if (isEndedByLimit) return [`A limit on ${client} ended the problem. Before the limit ends, ${fix}.`];
   if (client !== undefined && rate > 0)
     return [`Limit ${client}. Then ${fix}.`, [{ kind: 'limitClient', client, rate }]];
   const unknown = resources[resource][1]
@@ -63,8 +64,8 @@ function useLess({ resource, client, isLeak, rate = 0, fix = resources[resource]
   return [isLeak ? `Most connections of ${client} are unused. ${repair}` : repair, ['showClients']];
 }
 
-function lastResort({ resource, client, rate = 0 }: Demand): Step[] {
-  if (client === undefined || rate > 0) return [];
+function lastResort({ resource, client, isEndedByLimit, rate = 0 }: Demand): Step[] {
+  if (client === undefined || rate > 0 || isEndedByLimit) return [];
   const limit = { kind: 'limitClient', client, rate } as const;
   const block = `As a last resort, block ${client}, which also stops its working instances`;
   if (resource !== 'leases') return [[`${block}.`, [limit]]];

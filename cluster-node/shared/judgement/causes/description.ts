@@ -27,6 +27,7 @@ export interface Demand {
   readonly client?: string | undefined;
   readonly isLeak?: boolean;
   readonly isConsole?: boolean;
+  readonly isEndedByLimit?: boolean;
   /** A rate that would end the problem. Missing or 0: only a block would. */
   readonly rate?: number;
   /** What to change in the client, as "make it …". */

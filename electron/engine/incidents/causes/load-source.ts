@@ -5,6 +5,7 @@ import {
   clientName,
   identityOf,
   isConsole,
+  selectorsOf,
   type Usage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { OTHER_ADDRESSES, rankings, type Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
@@ -12,7 +13,7 @@ import type { Demand } from '../../../../cluster-node/shared/judgement/causes/de
 import type { Period } from '../../../contract/period.ts';
 import type { Found } from './cause.ts';
 import { trafficIn } from './culprits.ts';
-import { type IndexedFacts, type NodeFacts, type Sample, WINDOW_MS } from './facts.ts';
+import { type IndexedFacts, type NodeFacts, repeatedIn, type Sample, WINDOW_MS } from './facts.ts';
 import { endingAt, lengthOf } from './periods.ts';
 import { total } from './statistics.ts';
 
@@ -119,13 +120,34 @@ export function fixForMethod({ methods }: Traffic, by: (row: Usage) => number): 
   return hasWrongPassword ? `check its password, and ${fix}` : fix;
 }
 
+/** The times in which an operator's limit delayed or refused requests, and whose. */
+export function limitingIn(facts: IndexedFacts) {
+  const countIn = (sample: Sample) => (sample.limitedCalls ?? 0) + (sample.delayedCalls ?? 0);
+  return repeatedIn(facts, countIn).map((episode) => {
+    const { clients, events = [] } = trafficIn(facts.nodes, episode);
+    const source =
+      mainSource(clients, ({ calls }) => calls.limited ?? 0) ??
+      mainSource(events, (row) => (row.kind === 'delayedCalls' ? row.count : 0));
+    return { ...episode, source };
+  });
+}
+
 /** Adds what the records know about the cluster and its clients. */
 export function detailsOf(facts: IndexedFacts, found: Found): Found['details'] {
   const { details } = found;
   if (!details?.demand) return details;
   const holdings = facts.nodes.flatMap(({ traffic }) => traffic.flatMap((window) => window.holdings ?? []));
   const apiServers = holdings.filter(({ isKubernetes }) => isKubernetes);
-  return { ...details, demand: { ...details.demand, settings: facts.settings, apiServers } };
+  const { client = '' } = details.demand;
+  const isEndedByLimit =
+    !facts.goesOn(found) &&
+    limitingIn(facts).some(
+      ({ fromUnixMs, source }) =>
+        fromUnixMs > found.fromUnixMs &&
+        Math.abs(fromUnixMs - found.toUnixMs) <= 2 * WINDOW_MS &&
+        source?.rows.some((row) => selectorsOf(row).includes(client)),
+    );
+  return { ...details, demand: { ...details.demand, settings: facts.settings, apiServers, isEndedByLimit } };
 }
 
 /** The rate is a tenth of that at which it was served. */

@@ -51,6 +51,7 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
     return { ...one, atUnixMs: Math.max(one.atUnixMs, ...near) };
   };
   const ends = reasons.flatMap((one) => endOf(facts, one));
+  const limits = facts.acts.filter((act) => act.kind === 'clientLimit' && overlap(act, widened(whole, AFTERMATH_MS)));
   const elections = leaderChanges(facts, whole);
   // A new leader is dated by the end of a sample, which may be just after the recovery that it brought.
   const afterElection = (one: Line) => {
@@ -64,6 +65,7 @@ export function timelineOf(facts: IndexedFacts, course: Course, otherLines: numb
       .slice(0, Math.max(1, MOST_REASONS + 1 - reasons.length))
       .map((one) => afterCause(line('event', one.fromUnixMs, clauseOf(one)))),
     ...(effect ? [afterCause(onsetOf(effect))] : []),
+    ...limits.slice(-2).map((act) => line('event', act.fromUnixMs, `${act.who} ran "${act.title}"`)),
     ...ends.slice(0, 1),
     ...course.otherEffects.map((one) => line('effect', one.fromUnixMs, `${one.text} for ${lasted(one)}`)),
     ...outcomeOf(

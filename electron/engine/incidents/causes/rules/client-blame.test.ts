@@ -377,3 +377,17 @@ test.each([
   suffer([2], figures);
   expect(explain({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([remedy]);
 });
+
+test.each([
+  ['api', []],
+  ['shop', ['limitClient api at 10.0.0.7 100']],
+])('a flood of api that ends when %s is limited gets the advice %j', (name, expected) => {
+  suffer([2], { okCalls: 6000, callP99Ms: 900, commitP99Ms: 900 });
+  record(30, [sent('api', 'KV/Put', { calls: { ok: 60_000 } })]);
+  for (const sample of node(2).samples.slice(31)) sample.limitedCalls = 5;
+  record(40, [sent(name, 'KV/Put', { calls: { limited: 50 } })]);
+  const act = { kind: 'clientLimit', title: `Block ${name}`, nodeId: null, who: 'ops@desk', why: null };
+  facts.acts = [{ ...act, fromUnixMs: at(30), toUnixMs: at(31) }];
+  expect(advised()).toEqual(expected);
+  expect(explain(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
+});

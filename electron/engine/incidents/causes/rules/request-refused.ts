@@ -1,8 +1,7 @@
 /** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
 import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
-import { trafficIn } from '../culprits.ts';
-import { ifCounted, type IndexedFacts, repeatedIn, type Sample } from '../facts.ts';
-import { mainSource } from '../load-source.ts';
+import { ifCounted, type IndexedFacts } from '../facts.ts';
+import { limitingIn } from '../load-source.ts';
 import { periodOf } from '../periods.ts';
 import { signOfRefusals, turnedAway } from '../refusals.ts';
 import { total } from '../statistics.ts';
@@ -19,13 +18,8 @@ export const requestRefused: Cause = {
 
 /** A limit is intended, so it weighs less than the problem that it was set against. */
 function limitEffects(facts: IndexedFacts): Found[] {
-  const countIn = (sample: Sample) => (sample.limitedCalls ?? 0) + (sample.delayedCalls ?? 0);
-  return repeatedIn(facts, countIn).map(({ count, ...episode }) => {
+  return limitingIn(facts).map(({ count, source, ...episode }) => {
     const refused = total(episode.parts, (one) => one.limitedCalls);
-    const { clients, events = [] } = trafficIn(facts.nodes, episode);
-    const source =
-      mainSource(clients, ({ calls }) => calls.limited ?? 0) ??
-      mainSource(events, (row) => (row.kind === 'delayedCalls' ? row.count : 0));
     const effect = `delayed ${count - refused} and refused ${refused} requests`;
     return {
       ...periodOf(episode),
