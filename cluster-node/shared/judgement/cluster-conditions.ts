@@ -231,10 +231,9 @@ export const warnings = {
   slowCommits: {
     rule: ofCluster(({ slowCommits, quorum }) => {
       if (!slowCommits || !quorum.hasQuorum) return null;
-      const reached = `The 99th percentile of commit latency reached ${Math.round(slowCommits.worstMs)} ms`;
-      const usual = `${Number(slowCommits.usualMs.toPrecision(2))} ms`;
+      const reached = `The 99th percentile of commit latency reached ${Math.round(slowCommits.worstMs)} ms, far more than usual.`;
       const isSlight = slowCommits.worstMs < NOTICED_COMMIT_MS;
-      return { ...said(`${reached}; usually it is ${usual}.`, `${reached}; usually it was ${usual}.`), isSlight };
+      return { ...said(reached, reached), isSlight };
     }),
     health: 'warn',
     says: ['commits slowly', 'committed slowly'],

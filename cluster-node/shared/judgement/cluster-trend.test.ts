@@ -49,7 +49,7 @@ describe('commits', () => {
   });
 
   it('do not become usual in a slow spell, until it has lasted an hour', () => {
-    expect(after(taking(90, 3601), newTrend(4))).toEqual({ worstMs: 90, usualMs: 4 });
+    expect(after(taking(90, 3601), newTrend(4))).toEqual({ worstMs: 90 });
     expect(isSlowAfter(taking(90, 3611), newTrend(4))).toEqual(true);
     expect(isSlowAfter(taking(90, 3612), newTrend(4))).toEqual(false);
   });

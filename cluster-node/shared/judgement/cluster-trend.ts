@@ -64,7 +64,7 @@ export class ClusterTrend {
     const worstMs = Math.max(commitP99Ms, before?.worstMs ?? 0);
     this.#spell = { sinceUnixMs: before?.sinceUnixMs ?? atUnixMs, seenAtUnixMs: atUnixMs, worstMs };
     if (atUnixMs - this.#spell.sinceUnixMs > BECOMES_USUAL_MS) this.#learn(commitP99Ms);
-    this.lastSlowCommits = { worstMs, usualMs };
+    this.lastSlowCommits = { worstMs };
     return this.lastSlowCommits;
   }
 

@@ -95,7 +95,6 @@ export interface NodeEvidence extends Place {
 
 export interface SlowCommits {
   readonly worstMs: number;
-  readonly usualMs: number;
 }
 
 /** What Synod itself is doing to the cluster. */

@@ -178,7 +178,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     'warn Fine, but the cluster has a former member that may still be running.',
     { formerMembers: ['node-2'] },
   ],
-  slowCommits: [[{}], 'warn Fine, but the cluster commits slowly.', { slowCommits: { worstMs: 500, usualMs: 4 } }],
+  slowCommits: [[{}], 'warn Fine, but the cluster commits slowly.', { slowCommits: { worstMs: 500 } }],
   changeUnfinished: [
     ['stopped'],
     'bad Writes have stopped: it did not finish.',
@@ -246,14 +246,14 @@ it('finds nothing just short of each limit', () => {
   const node = { ...serving({ stalledMs: 2999, writesTimeOutForMs: 6000 }), store: { bytes: 89, quotaBytes: 100 } };
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
   expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
-  expect(say([{}], { slowCommits: { worstMs: 499, usualMs: 4 } })).toBe('ok Fine.');
+  expect(say([{}], { slowCommits: { worstMs: 499 } })).toBe('ok Fine.');
 });
 
 it.each([
   [499, 'ok Fine.'],
   [500, 'warn Fine, but node-3 keeps stalling.'],
 ])('judges a starved node with fast syncs and commits of %i ms', (worstMs, expected) => {
-  expect(say(third({ shortage: 'cpu', pauseMs: 400 }), { slowCommits: { worstMs, usualMs: 4 } })).toBe(expected);
+  expect(say(third({ shortage: 'cpu', pauseMs: 400 }), { slowCommits: { worstMs } })).toBe(expected);
 });
 
 it('blames the line of a node that reaches no port, but no line for one closed port or path', () => {

@@ -210,7 +210,7 @@ const examples: Record<ConditionName, Example> = {
     gaps: ofConsole,
   },
   slowCommits: {
-    known: () => ({ trends: { slowCommits: { worstMs: 900, usualMs: 4 }, recurring: [] } }),
+    known: () => ({ trends: { slowCommits: { worstMs: 900 }, recurring: [] } }),
     gaps: {
       record: 'replay.ts adds it from the trend.',
       nodes: "Its thresholds are a console's, and it sends no alert.",

@@ -91,13 +91,14 @@ function titleOf(effect: Effect | null, causes: readonly string[], isPartial: bo
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons }: Findings): Report['figures'] {
+function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons, shifts }: Findings): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = samplesIn(facts, wide);
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
   const meanwhile = writesPerSecond(facts, period);
-  const [slowestMs, usualMs] = [highest(samples, commitMs), usualIn(facts, commitMs)];
+  const slowestMs = highest(samples, commitMs);
+  const usualMs = shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? usualIn(facts, commitMs);
   const isPartial = isPartlyUnrecorded(facts, period);
   const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
   const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
