@@ -60,6 +60,8 @@ export interface Details {
   /** Nothing could be read from the host, so its own state is unknown. */
   readonly isHostUnknown?: boolean;
   readonly isOver?: boolean;
+  /** The title of an injected fault that began at the same time. */
+  readonly fault?: string | undefined;
   /** How probes of the client port fail. */
   readonly probe?: PathState | undefined;
   /** The step for the error that clients get; see refusals.ts. */

@@ -104,8 +104,10 @@ export const networkCauses = {
     title: 'Client port blocked',
     brief: (nodes) => `client port of ${nodes} blocked`,
     symptomOf: ['certificatesExpired', 'peerRefused', 'outOfDescriptors', 'cpuStarved', ...pathCauses],
-    advice: ({ hosts, ports, probe, demand }) => {
+    advice: ({ hosts, ports, probe, demand, fault }) => {
       const runbook = 'clients-not-served';
+      const ifLasting = 'If clients are still cut off after the fault ends, follow the runbook.';
+      if (fault) return [`The fault "${fault}" was injected at that time. ${ifLasting}`, [], runbook];
       if (demand) return adviceOnDemand(demand);
       if (probe === 'unresolved') return [`Fix name resolution for ${hosts} in DNS or in /etc/hosts.`, [], runbook];
       if (probe === 'untrusted')

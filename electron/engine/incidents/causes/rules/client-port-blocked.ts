@@ -2,6 +2,7 @@
 import { isBroken, type PathState } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
 import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { refusals } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
+import type { Period } from '../../../../contract/period.ts';
 import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
 import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
 import { during, endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
@@ -20,7 +21,10 @@ const failures: Readonly<Partial<Record<PathState, string>>> = {
   untrusted: 'received a certificate from another CA or for another address',
 };
 
-const detailsOf = (probe: PathState) => (probe === 'closed' ? { demand: refusals.overLimit?.demand } : { probe });
+function detailsOf({ faults }: IndexedFacts, period: Period, probe: PathState): Found['details'] {
+  const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - period.fromUnixMs) <= STALE_MS)?.title;
+  return { probe, fault, demand: probe === 'closed' ? refusals.overLimit?.demand : undefined };
+}
 
 export const clientPortBlocked: Cause = {
   explainsNothing: true,
@@ -78,7 +82,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
       evidence: probers.map((by) =>
         inJournal(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
       ),
-      details: detailsOf(first),
+      details: detailsOf(facts, period, first),
       adviceFor: [node],
     };
   });
@@ -105,7 +109,7 @@ function seenOnlyByConsole(facts: IndexedFacts): Found[] {
       remark: `connections to the client port ${how}`,
       harm: cannotConnect(false),
       evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
-      details: detailsOf(first),
+      details: detailsOf(facts, period, first),
       adviceFor: parts.map(({ node }) => node),
       symptomOf: ['linkCut', 'linkSlow', 'paused'],
     };
