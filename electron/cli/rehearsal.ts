@@ -42,9 +42,13 @@ export async function rehearse(
 }
 
 export function describeLastRehearsals({ succeeded, failed, isOutdated }: LastRehearsals): string[] {
-  const since = isOutdated ? ', but the destination, the encryption keys or the generation have changed since' : '';
+  const since = isOutdated
+    ? ', but the destination, the encryption keys or the generation have changed since.'
+    : succeeded?.warning
+      ? `, but ${succeeded.warning}`
+      : '.';
   return [
     ...(failed ? [`The last restore rehearsal failed at ${utcTime(failed.atUnixMs)}: ${failed.message}`] : []),
-    ...(succeeded ? [`A restore rehearsal last succeeded at ${utcTime(succeeded.startedAtUnixMs)}${since}.`] : []),
+    ...(succeeded ? [`A restore rehearsal last succeeded at ${utcTime(succeeded.startedAtUnixMs)}${since}`] : []),
   ];
 }

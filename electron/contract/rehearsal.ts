@@ -23,6 +23,8 @@ export const rehearsalSchema = z.object({
       nextStep: z.string(),
     }),
   ),
+  /** Why the destination does not protect the data, although a restore from it works now. */
+  warning: z.string().optional(),
   /** Sentences on what the result does not cover. */
   notes: z.array(z.string()),
 });
@@ -44,8 +46,9 @@ const counted = (count: number, noun: string) => `${count.toLocaleString('en-US'
 export function describeRehearsal(rehearsal: Rehearsal, timeOf: (unixMs: number) => string): string[] {
   const { clusterName, revision, keys, durationMs, recoveryPointUnixMs, startedAtUnixMs, problems } = rehearsal;
   const age = formatDuration(Math.max(1000, roughly(startedAtUnixMs - recoveryPointUnixMs)));
+  const result = rehearsal.warning === undefined ? 'succeeded.' : `restored the data, but ${rehearsal.warning}`;
   return [
-    `The restore rehearsal of ${clusterName} ${problems.length === 0 ? 'succeeded' : 'failed'}.`,
+    `The restore rehearsal of ${clusterName} ${problems.length === 0 ? result : 'failed.'}`,
     `Restored revision ${revision} with ${counted(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
     `Recovery point: ${timeOf(recoveryPointUnixMs)} (${age} old).`,
     `Checksums verified: ${rehearsal.backup} and ${counted(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,

@@ -25,7 +25,12 @@ export type Schedule = z.infer<typeof scheduleSchema>;
 
 /** What a loss of all hosts would cost now. */
 const lossSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('everything'), cause: z.enum(['noStore', 'ownDisk', 'nothingSent']) }),
+  z.object({
+    kind: z.literal('everything'),
+    cause: z.enum(['noStore', 'ownDisk', 'nothingSent']),
+    /** The hosts that are known to have the directory on their own disk. */
+    hosts: z.array(z.string()).optional(),
+  }),
   /** The store has every write until that time, which is on a host's clock. `revisions`: those after it; null: unknown. */
   z.object({
     kind: z.literal('since'),
@@ -189,7 +194,7 @@ const timeSince = (unixMs: number, nowUnixMs: number) => formatDuration(Math.max
 export function describeLoss(loss: Loss, nowUnixMs: number): string {
   if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything')
-    return `all data that you have not backed up manually, because ${WHY_EVERYTHING[loss.cause]}`;
+    return `all data that you have not backed up manually, because ${WHY_EVERYTHING[loss.cause]}${loss.hosts ? ` (${loss.hosts.join(', ')})` : ''}`;
   const { verified, unverified = 'earlierRelease', revisions } = loss;
   const cost = describeCost(loss, nowUnixMs);
   if (verified) return `${cost} (verified by ${verified.by} ${timeSince(verified.atUnixMs, nowUnixMs)} ago)`;

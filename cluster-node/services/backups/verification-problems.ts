@@ -2,11 +2,13 @@
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { type Comparison, comparePoints, type Fork, historyStartOf } from '../../shared/contract/services/histories.ts';
 import type { LogPoint } from '../../shared/contract/services/shipping.ts';
-import type {
-  Chain,
-  ChainCheck,
-  VerificationProblem,
-  VerificationReport,
+import {
+  type Chain,
+  type ChainCheck,
+  MOUNT_SHARE,
+  sayOwnDisk,
+  type VerificationProblem,
+  type VerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
 /** `comparison`: of an intact chain with the node's own log. null: the node may only be behind, and has no quorum to ask. */
@@ -25,7 +27,6 @@ interface Situation {
 }
 
 const NEW_BACKUP = 'The nodes take a new backup automatically. To take it immediately, test the backups.';
-const MOUNT_SHARE = 'Mount the same network share at that path on every host, or choose S3. Then test the backups.';
 const GRANT_ACCESS =
   "Check the mount on that host. If the nodes' user has a different uid on each host, add it to a group that has the same gid on all of them, and give the directory that group and mode 2770. Then test the backups.";
 const CHECK_S3 = 'Check that every host reaches the same bucket and may read it. Then test the backups.';
@@ -89,10 +90,5 @@ export function problemOf(result: CheckResult, situation: Situation): Verificati
       text: `${name} cannot verify ${location}: no running checksum shows that the archive continues the cluster's history.`,
       nextStep: NEW_BACKUP,
     };
-  if (!result.isOnOwnDisk) return null;
-  return {
-    kind: 'ownDisk',
-    text: `${location} is on a local disk of ${name}'s host, so the backups would be lost with that host.`,
-    nextStep: MOUNT_SHARE,
-  };
+  return result.isOnOwnDisk ? { kind: 'ownDisk', text: sayOwnDisk(location), nextStep: MOUNT_SHARE } : null;
 }

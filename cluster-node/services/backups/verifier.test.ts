@@ -229,7 +229,7 @@ it('tells all nodes that a member exports the share, until that member finds oth
   const site = new Site(shared());
   site.exporter = 1;
   await (await site.write(2)).pass(120);
-  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([1, expect.stringContaining('local disk')]);
+  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([1, expect.stringContaining('own disk')]);
   site.exporter = 0;
   await site.pass(600);
   expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);

@@ -100,3 +100,11 @@ export function bestReading(known: readonly Pick<VerificationReport, 'reading' |
   const readings = known.flatMap(({ reading }) => (reading !== null && reading.version > doubted ? reading : []));
   return readings.sort((a, b) => Number(b.isSecondHost) - Number(a.isSecondHost) || b.version - a.version)[0] ?? null;
 }
+
+export const MOUNT_SHARE =
+  'Mount the same network share at that path on every host, or choose S3. Then test the backups.';
+
+/** It names no host, so that every node that finds the problem reports it in the same words. */
+export function sayOwnDisk(directory: string): string {
+  return `${directory} is on a host's own disk, so the backups would be lost with that host.`;
+}

@@ -1,9 +1,9 @@
 /** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
 import { locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { MOUNT_SHARE, sayOwnDisk } from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
-import { MOUNT_IT, sayOwnDisk } from '../../monitoring/status/backups-view.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -81,7 +81,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
         const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
-          outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
+          outcome = `Warning: ${sayOwnDisk(where.path)} ${MOUNT_SHARE} ${outcome}`;
         else if (answer.verifiedBy !== undefined) outcome += ` ${answer.verifiedBy} has verified it from its own host.`;
         else if (where !== undefined)
           outcome += ' It is unverified, because no second host has confirmed the destination.';

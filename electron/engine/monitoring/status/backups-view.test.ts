@@ -50,9 +50,22 @@ it('warns of a folder on the own disk until a newer backup has left it, and of a
   const causes = (...reports: object[]) =>
     backupCautions(statusOf({ ...hourly, place: 'system' }, ...reports)).map(({ cause }) => cause);
   const stayed = { ...asWanted, ownDiskOf: 2 };
-  expect(causes(stayed, asWanted)).toEqual([expect.stringContaining("db2's own disk")]);
+  expect(causes(stayed, asWanted)).toEqual([expect.stringContaining("a host's own disk")]);
   expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
   expect(causes(asWanted, {})).toEqual([expect.stringContaining('node-2 cannot start')]);
+});
+
+it('names every host with the directory on its own disk, and warns only until the health does', () => {
+  const found = (isLasting: boolean) => ({
+    ...asWanted,
+    verification: { ownDiskOf: 3, problem: { kind: 'ownDisk', isLasting } },
+  });
+  const early = statusOf(hourly, found(false), asWanted, found(false));
+  expect(backupsViewOf(early)).toMatchObject({ loss: { hosts: ['db1', 'db3'] }, trouble: null });
+  expect(backupCautions(early)).toHaveLength(1);
+  const late = statusOf(hourly, found(true), asWanted, found(false));
+  expect(backupsViewOf(late).trouble).not.toBeNull();
+  expect(backupCautions(late)).toEqual([]);
 });
 
 it('says what a loss of all hosts would cost, and what it does not know', () => {

@@ -9,7 +9,11 @@ import {
   locationOf,
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { bestReading } from '../../../../cluster-node/shared/contract/services/verification.ts';
+import {
+  bestReading,
+  MOUNT_SHARE,
+  sayOwnDisk,
+} from '../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,
@@ -23,16 +27,16 @@ import type { MemberStatus } from './member-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
 export function backupsViewOf(status: ClusterStatus): BackupsView {
-  const owner = memberWithOwnDisk(status);
+  const hosts = membersWithOwnDisk(status).map((member) => hostOf(status, member));
   const [problem] = verificationsOf(status).flatMap(({ problem: one }) => (one && one.kind !== 'ownDisk' ? one : []));
   return {
     settings: status.cluster.duties?.backups ?? {},
     ...lastBackupOf(status),
     ...schedulesOf(status),
-    loss: owner ? { kind: 'everything', cause: 'ownDisk' } : lossOf(status),
+    loss: hosts.length > 0 ? { kind: 'everything', cause: 'ownDisk', hosts } : lossOf(status),
     ...(status.members.some(({ sample }) => sample?.backups?.log) && { isLogSent: true }),
     ...(problem && { problem: { text: problem.text, nextStep: problem.nextStep } }),
-    ...(owner && { ownDiskOfHost: hostOf(status, owner) }),
+    ...(hosts.length > 0 && { ownDiskOfHost: hosts[0] }),
   };
 }
 
@@ -123,16 +127,20 @@ function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'in
   return { inEffect, ...(inEffect.some((one) => keyOf(one) !== keyOf(wanted)) && { notApplied: wanted }) };
 }
 
-/** The sender of the newest backup, or a node that has checked the destination. */
-function memberWithOwnDisk(status: ClusterStatus): MemberStatus | undefined {
+/** The sender of the newest backup, and the nodes that have checked the destination. */
+function membersWithOwnDisk(status: ClusterStatus): MemberStatus[] {
   const { cluster, members } = status;
-  if (cluster.duties?.backups?.store?.kind !== 'folder') return undefined;
+  if (cluster.duties?.backups?.store?.kind !== 'folder') return [];
   const { lastAtUnixMs } = lastBackupOf(status);
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
     .filter((one) => one.lastAtUnixMs === lastAtUnixMs);
   const findings = [...reports, ...verificationsOf(status)];
-  return members.find(({ memberSlot }) => findings.some(({ ownDiskOf }) => ownDiskOf === memberSlot));
+  return members.filter(
+    (member) =>
+      findings.some(({ ownDiskOf }) => ownDiskOf === member.memberSlot) ||
+      verificationsOf({ ...status, members: [member] }).some(({ problem }) => problem?.kind === 'ownDisk'),
+  );
 }
 
 export function backupCautions(status: ClusterStatus): Caution[] {
@@ -140,14 +148,11 @@ export function backupCautions(status: ClusterStatus): Caution[] {
   const store = cluster.duties?.backups?.store;
   if (store?.kind !== 'folder' || cluster.lifecycle === 'destroying') return [];
   const cautions: Caution[] = [];
-  const owner = memberWithOwnDisk(status);
-  if (owner)
-    cautions.push({
-      kind: 'backupFolder',
-      nodeIds: [owner.nodeId],
-      cause: sayOwnDisk(store.path, hostOf(status, owner)),
-      nextStep: MOUNT_IT,
-    });
+  const nodeIds = membersWithOwnDisk(status).map(({ nodeId }) => nodeId);
+  // A lasting problem is part of the cluster's health, and is reported there.
+  const isLasting = verificationsOf(status).some(({ problem }) => problem?.kind === 'ownDisk' && problem.isLasting);
+  if (nodeIds.length > 0 && !isLasting)
+    cautions.push({ kind: 'backupFolder', nodeIds, cause: sayOwnDisk(store.path), nextStep: MOUNT_SHARE });
   const earlier = members.filter(({ sample }) => sample?.backups && sample.backups.everyMs === undefined);
   if (cluster.place === 'system' && earlier.length > 0)
     cautions.push({
@@ -170,10 +175,4 @@ export function sayFateOfBackups(status: ClusterStatus): string[] {
   return [
     `The scheduled backups on the hosts are deleted too. ${sayWhatOutlivesHosts(view)} Files that you saved manually are kept.`,
   ];
-}
-
-export const MOUNT_IT = 'Mount the share there or choose another backup destination, then test the backups.';
-
-export function sayOwnDisk(path: string, host: string): string {
-  return `${path} is on ${host}'s own disk, so the last backup would be lost with that host.`;
 }

@@ -3,8 +3,10 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { backupTroubleIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { MOUNT_SHARE, sayOwnDisk } from '../../../../../cluster-node/shared/contract/services/verification.ts';
 import type { Rehearsal } from '../../../../contract/rehearsal.ts';
 import type { RehearsalRequest } from '../../../../contract/restore.ts';
+import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import { keysFor, secretKeysIn } from '../../backup/age.ts';
@@ -67,7 +69,9 @@ async function restoreAndJudge(
     startedAtUnixMs,
     durationMs: parts.clock() - startedAtUnixMs,
   };
-  return { clusterId, clusterName, destination, ...restored, ...times, ...verdict };
+  const isOnOwnDisk = owner && backupsViewOf(parts.nodes.status(owner.clusterId)).ownDiskOfHost !== undefined;
+  const warning = isOnOwnDisk && { warning: `${sayOwnDisk(destination)} ${MOUNT_SHARE}` };
+  return { clusterId, clusterName, destination, ...restored, ...times, ...verdict, ...warning };
 }
 
 /** Tries the cluster's current keys alone first, because a success with a retired key proves nothing about them. */
@@ -101,6 +105,12 @@ export function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): Clus
       revision: Math.max(log?.restorable?.revision ?? 0, sent?.revision ?? 0),
     })),
     intervalMs: recordChanges ? 0 : backupEveryMs,
-    hasTrouble: backupTroubleIn(reports) !== null,
+    // A directory on a host's own disk does not delay the archive.
+    hasTrouble:
+      backupTroubleIn(
+        reports.map((one) =>
+          one.verification?.problem?.kind === 'ownDisk' ? { ...one, verification: undefined } : one,
+        ),
+      ) !== null,
   };
 }
