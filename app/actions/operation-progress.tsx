@@ -164,7 +164,7 @@ export function StepMark({ state, className }: { state: OperationStep['state']; 
 export const watchedOperations = createStore<ReadonlySet<string>>(new Set());
 
 /** Marks an operation as watched while the component is mounted. */
-function useWatching(operationId: string): void {
+export function useWatching(operationId: string): void {
   useEffect(() => {
     watchedOperations.set(new Set([...watchedOperations.get(), operationId]));
     return () => watchedOperations.set(new Set([...watchedOperations.get()].filter((id) => id !== operationId)));

@@ -80,6 +80,8 @@ export const libraryDrillSchema = z.object({
   about: z.string(),
   text: z.string(),
   isSaved: z.boolean().optional(),
+  /** What a built-in drill finds out. */
+  question: z.string().optional(),
 });
 export type LibraryDrill = z.infer<typeof libraryDrillSchema>;
 

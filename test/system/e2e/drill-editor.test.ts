@@ -22,6 +22,9 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
       await editor.press('Delete');
       await page.keyboard.insertText(text);
     };
+    await page.getByRole('button', { name: 'Does a power cut lose writes?' }).click();
+    await page.getByRole('heading', { name: 'power-cut' }).waitFor();
+    expect(await editor.count()).toBe(0);
     await page.getByTestId('drill-new').click();
     await page.getByRole('heading', { name: 'draft 1' }).waitFor();
     await write('name: mine\nsteps:\n  - ');

@@ -1,4 +1,4 @@
-/** One drill: its file in the editor, the way to run it, and the simulator's prediction beside it. */
+/** One drill: its description or its file, the form that runs it, and the simulator's prediction beside it. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
 import type { GivenDrill, LibraryDrill } from '../../../../electron/contract/drills.ts';
@@ -11,6 +11,7 @@ import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import type { Fields } from '../../../ui/use-form.ts';
 import { DrillForm, readSeeds, type Seeds } from './drill-form.tsx';
 import { PredictionCard } from './prediction.tsx';
 import { useCheck } from './use-check.ts';
@@ -29,12 +30,7 @@ export interface Opened {
   readonly original: LibraryDrill | undefined;
 }
 
-export function DrillDesk(props: {
-  cluster: ClusterView;
-  opened: Opened;
-  seeds: Seeds;
-  onSeeds: (seeds: Seeds) => void;
-}) {
+export function DrillDesk(props: { cluster: ClusterView; opened: Opened; seeds: Fields<Seeds> }) {
   const { cluster, opened } = props;
   const { key, original } = opened;
   const [text, setText] = useState(opened.text);
@@ -42,7 +38,7 @@ export function DrillDesk(props: {
   const [replacements, setReplacements] = useState(0);
   const inEditor = useRef(text);
   const [randomSeed] = useState(() => Date.now() % RANDOM_SEEDS);
-  const { seed, runs } = readSeeds(props.seeds, randomSeed);
+  const { seed, runs } = readSeeds(props.seeds.values, randomSeed);
   // The first measurement is kept, so that preview, prediction and verdict have the same limits.
   const [latencies, setLatencies] = useState<GivenDrill['latencies']>();
   const given = { clusterId: cluster.clusterId, text, source: SOURCE, seed: seed ?? randomSeed, latencies };
@@ -97,7 +93,13 @@ export function DrillDesk(props: {
   const isChanged = text !== original?.text;
   const name = check.isCurrent ? check.preview?.name : undefined;
   const isTaken = save.error !== null && failureOf(save.error).kind === 'drillExists';
-  const buttons = (
+  const [isEditing, setEditing] = useState(false);
+  if (!isEditing && (isChanged || original.isSaved)) setEditing(true);
+  const buttons = !isEditing ? (
+    <Button size="sm" onClick={() => setEditing(true)}>
+      Edit as YAML
+    </Button>
+  ) : (
     <span className="-my-1 flex gap-1.5">
       {isChanged && (
         <Button look="ghost" size="sm" onClick={discard}>
@@ -133,34 +135,38 @@ export function DrillDesk(props: {
         <div className="grid gap-3">
           <FailureNote failure={save.error ?? remove.error} />
           <div>
-            <div className="h-[clamp(15rem,100vh-32rem,32rem)] overflow-hidden rounded-md border border-edge bg-bg focus-within:border-accent">
-              <Suspense>
-                <DrillEditor
-                  key={replacements}
-                  text={text}
-                  vocabulary={
-                    grammar
-                      ? {
-                          grammar,
-                          hosts,
-                          nodes: [...cluster.nodes.map((node) => node.name), ...labelTargets(cluster.nodes)],
-                        }
-                      : null
-                  }
-                  marks={check.marks}
-                  onChange={edit}
-                />
-              </Suspense>
-            </div>
+            {!isEditing ? (
+              <p>{original?.about}</p>
+            ) : (
+              <div className="h-[clamp(15rem,100vh-32rem,32rem)] overflow-hidden rounded-md border border-edge bg-bg focus-within:border-accent">
+                <Suspense>
+                  <DrillEditor
+                    key={replacements}
+                    text={text}
+                    vocabulary={
+                      grammar
+                        ? {
+                            grammar,
+                            hosts,
+                            nodes: [...cluster.nodes.map((node) => node.name), ...labelTargets(cluster.nodes)],
+                          }
+                        : null
+                    }
+                    marks={check.marks}
+                    onChange={edit}
+                  />
+                </Suspense>
+              </div>
+            )}
             <output className="mt-1 block text-xs [overflow-wrap:anywhere]" data-testid="drill-problem">
               {check.failure === null ? (
-                <span className="text-faint">Press Ctrl+Space for suggestions at the cursor.</span>
+                isEditing && <span className="text-faint">Press Ctrl+Space for suggestions at the cursor.</span>
               ) : (
                 <span className="text-bad">{check.failure.message}</span>
               )}
             </output>
           </div>
-          <DrillForm {...{ cluster, given, check }} seeds={props.seeds} onSeeds={props.onSeeds} />
+          <DrillForm {...{ cluster, given, check }} seeds={props.seeds} />
         </div>
       </Card>
       <PredictionCard given={given} runs={runs ?? 1} isValid={check.isCurrent ? check.preview !== null : null} />

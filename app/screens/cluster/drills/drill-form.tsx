@@ -10,6 +10,7 @@ import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import type { Fields } from '../../../ui/use-form.ts';
 import { DrillPreviewView } from './drill-preview.tsx';
 import type { Check } from './use-check.ts';
 
@@ -29,17 +30,11 @@ export function readSeeds({ seed, runs }: Seeds, randomSeed: number): { seed: nu
   };
 }
 
-export function DrillForm(props: {
-  cluster: ClusterView;
-  given: GivenDrill;
-  check: Check;
-  seeds: Seeds;
-  onSeeds: (seeds: Seeds) => void;
-}) {
-  const { cluster, given, seeds, onSeeds } = props;
+export function DrillForm(props: { cluster: ClusterView; given: GivenDrill; check: Check; seeds: Fields<Seeds> }) {
+  const { cluster, given, seeds } = props;
   const { preview, isCurrent } = props.check;
   const [isAsking, setAsking] = useState(false);
-  const { seed, runs } = readSeeds(seeds, given.seed);
+  const { seed, runs } = readSeeds(seeds.values, given.seed);
   const mayRun = isCurrent && seed !== null && runs !== null && preview?.refusals.length === 0;
   return (
     <div className="grid content-start gap-3">
@@ -48,16 +43,14 @@ export function DrillForm(props: {
           label="Seed"
           placeholder={String(given.seed)}
           inputMode="numeric"
-          value={seeds.seed}
-          onChange={(event) => onSeeds({ ...seeds, seed: event.target.value })}
+          {...seeds.field('seed')}
           problem={seed === null ? `0 to ${MAX_SEED}` : null}
         />
         <TextField
           label="Runs"
           placeholder="1"
           inputMode="numeric"
-          value={seeds.runs}
-          onChange={(event) => onSeeds({ ...seeds, runs: event.target.value })}
+          {...seeds.field('runs')}
           problem={runs === null ? `1 to ${MAX_REPEATS}` : null}
         />
 
@@ -125,7 +118,8 @@ function DrillDialog({
 }
 
 function Consequences({ preview }: { preview: DrillPreview }) {
-  const { steps, effects, expects, aborts, stopsWrites, deletesData } = preview;
+  const { steps, effects, expects, aborts, stopsWrites, deletesData, layers = [], load, probes = [] } = preview;
+  const setup = [...layers, ...(load ? [`Load: ${load}`] : []), ...probes.map((probe) => `Probe ${probe}`)];
   return (
     <>
       <Objections {...preview} />
@@ -148,6 +142,16 @@ function Consequences({ preview }: { preview: DrillPreview }) {
         ))}
       </ol>
       <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1 [&>dd]:text-dim [&>dt]:font-medium">
+        {setup.length > 0 && (
+          <>
+            <dt>Setup</dt>
+            <dd className="[overflow-wrap:anywhere]">
+              {setup.map((text) => (
+                <p key={text}>{text}</p>
+              ))}
+            </dd>
+          </>
+        )}
         <dt>Pass criteria</dt>
         <dd>{expects.join(' · ')}</dd>
         <dt>Aborted if</dt>

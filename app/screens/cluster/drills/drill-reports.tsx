@@ -31,26 +31,25 @@ export function DrillReports({
       calls.drills.reports.queryOptions({ input: { clusterId }, placeholderData: keepPreviousData }),
     ),
   );
+  if (value?.length === 0) return null;
   return (
     <>
       <DrillTrends runs={value ?? []} onOpen={onOpen} />
-      <Card title="Reports" aside="newest first">
+      <Card title="Reports">
         <FailureNote failure={error} />
-        {value?.length === 0 && <p className="text-dim">No drill has run on this cluster.</p>}
         <ScrollRegion label="Drill reports" className="max-h-96 overflow-y-auto">
-          <ul className="grid grid-cols-[repeat(auto-fill,minmax(20rem,1fr))] gap-1.5" data-testid="drill-reports">
+          <ul className="grid grid-cols-[repeat(auto-fill,minmax(24rem,1fr))] gap-1.5" data-testid="drill-reports">
             {value?.map(({ operationId, drill, seed, verdict, summary, startedAtUnixMs }) => (
               <li key={operationId}>
                 <button
                   type="button"
                   className="flex size-full flex-wrap content-start items-baseline gap-x-3 rounded-lg border border-line px-3 py-2 text-left hover:bg-raise"
+                  title={`${summary} Seed ${seed}.`}
                   onClick={() => onOpen(operationId)}
                 >
-                  <b className={cn('mr-auto font-semibold', verdictTones[verdict])}>{drill}</b>
-                  <span className="text-xs text-faint">
-                    seed {seed} · {formatDateTime(startedAtUnixMs)}
-                  </span>
-                  <span className="w-full text-xs text-dim">{summary}</span>
+                  <b className="font-medium">{drill}</b>
+                  <span className={cn('mr-auto', verdictTones[verdict])}>{verdictWords[verdict]}</span>
+                  <span className="text-faint">{formatDateTime(startedAtUnixMs)}</span>
                 </button>
               </li>
             ))}
@@ -70,11 +69,7 @@ function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (ope
   const isFirst = (one: Trend) => trends.find(({ drill }) => drill === one.drill) === one;
   const columns = trendColumns(isFirst, onOpen);
   return (
-    <Card
-      title="Results over time"
-      aside="each bar is a run, coloured by its verdict; click one to open its report"
-      testId="drill-trends"
-    >
+    <Card title="Results over time" testId="drill-trends">
       <Table
         className="text-xs"
         rows={trends}

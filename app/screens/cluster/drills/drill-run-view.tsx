@@ -2,7 +2,7 @@
 
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { OperationProgress } from '../../../actions/operation-progress.tsx';
+import { OperationProgress, useWatching } from '../../../actions/operation-progress.tsx';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { engineTime, useSecond } from '../../../state/clock.ts';
@@ -26,6 +26,8 @@ export function DrillRunView(props: {
   const { data: report = null } = useQuery(
     calls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
   );
+  // The tray would repeat the verdict.
+  useWatching(report === null ? '' : operationId);
   return (
     <div className="grid gap-3">
       <div className="flex items-center gap-2">

@@ -13,6 +13,7 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { DrillDesk } from './drill-desk.tsx';
 import type { Seeds } from './drill-form.tsx';
 import { DrillReports } from './drill-reports.tsx';
@@ -30,7 +31,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   }, [refetch]);
   const { opened: wanted, texts } = useStore(drafts);
   const series = useStore(allSeries, (all) => all[clusterId]);
-  const [seeds, setSeeds] = useState<Seeds>({ seed: '', runs: '' });
+  const seeds = useForm<Seeds>({ seed: '', runs: '' });
   const [seenId, setSeenId] = useState<string | null>(null);
   const [reportId, setReportId] = useState<string | null>(null);
   const runs = useOperations().filter((one) => one.kind === 'drillRun' && one.clusterId === clusterId);
@@ -52,7 +53,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
     const same = library?.find((drill) => (changed.get(drill.name) ?? drill.text) === text);
     if (same) changeDrafts({ opened: same.name });
     else openNewDraft(text);
-    setSeeds({ seed: String(seed), runs: '' });
+    seeds.set({ seed: String(seed), runs: '' });
     setReportId(null);
     leaveRun();
   };
@@ -60,32 +61,33 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
     <div className="grid gap-3.5" data-testid="drills">
       <FailureNote failure={error} />
       {followedId !== null && (
-        <Card title="Drill" aside="injects faults while test clients send requests">
+        <Card title="Drill">
           {series && <SeriesLine clusterId={clusterId} series={series} />}
           <DrillRunView key={followedId} operationId={followedId} onReport={setReportId} onClose={leaveRun} />
         </Card>
       )}
       {followedId === null && library && (
-        <div className="grid grid-cols-[10.5rem_minmax(0,1fr)] items-start gap-3.5">
+        <div className="grid grid-cols-[23rem_minmax(0,1fr)] items-start gap-3.5">
           <DrillLibrary drills={library} changed={[...changed.keys()]} opened={key} />
-          <div className="grid items-start gap-3.5 min-[1200px]:grid-cols-2">
+          <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
             {key !== undefined && (
               <DrillDesk
                 key={key}
                 cluster={cluster}
                 opened={{ key, original, text: changed.get(key) ?? original?.text ?? '' }}
                 seeds={seeds}
-                onSeeds={setSeeds}
               />
             )}
           </div>
         </div>
       )}
-      <DrillReports
-        clusterId={clusterId}
-        occasion={runs.find((run) => !isRunning(run))?.operationId ?? ''}
-        onOpen={setReportId}
-      />
+      {followedId === null && (
+        <DrillReports
+          clusterId={clusterId}
+          occasion={runs.find((run) => !isRunning(run))?.operationId ?? ''}
+          onOpen={setReportId}
+        />
+      )}
       {reportId !== null && <ReportDialog operationId={reportId} onClose={() => setReportId(null)} onRepeat={repeat} />}
     </div>
   );
@@ -101,9 +103,9 @@ function DrillLibrary(props: {
   const onlyDrafts = changed
     .filter((key) => !drills.some(({ name }) => name === key))
     .map((name) => ({ name, about: 'Not saved' }));
-  const groups = {
+  const groups: Record<string, Omit<LibraryDrill, 'text'>[]> = {
     Yours: [...drills.filter(({ isSaved }) => isSaved), ...onlyDrafts],
-    'From Synod': drills.filter(({ isSaved }) => !isSaved),
+    'Built in': drills.filter(({ isSaved }) => !isSaved),
   };
   return (
     <nav aria-label="Library of drills" className="grid content-start gap-3">
@@ -116,7 +118,7 @@ function DrillLibrary(props: {
           <div key={title} className="min-w-0">
             <h2 className="eyebrow mb-1 px-2">{title}</h2>
             <ul className="grid grid-cols-[minmax(0,1fr)] gap-px">
-              {some.map(({ name, about }) => (
+              {some.map(({ name, about, question }) => (
                 <li key={name}>
                   <button
                     type="button"
@@ -128,7 +130,7 @@ function DrillLibrary(props: {
                     )}
                     onClick={() => changeDrafts({ opened: name })}
                   >
-                    <span className="min-w-0 flex-1 [overflow-wrap:anywhere]">{name}</span>
+                    <span className="min-w-0 flex-1 [overflow-wrap:anywhere]">{question ?? name}</span>
                     {changed.includes(name) && (
                       <span className="size-1.5 rounded-full bg-accent">
                         <span className="sr-only">not saved</span>

@@ -45,21 +45,14 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
     <Card
       title="Prediction"
       testId="drill-prediction"
-      aside={isFetching ? <Busy className="h-4">{progress}</Busy> : 'simulated; no host is affected'}
+      aside={isFetching ? <Busy className="h-4">{progress}</Busy> : data && `simulated with seed ${data.seed}`}
     >
       <FailureNote failure={error} />
       {isValid === false && <p className="text-dim">Correct the errors in the drill file to see a prediction.</p>}
       {data && isValid !== false && (
         <div className={cn('grid gap-3', isPlaceholderData && 'grayscale')} aria-busy={isPlaceholderData}>
-          <div>
-            <Verdict {...data.prediction} testId="predicted-verdict" />
-            <p className="text-xs text-faint">
-              Simulated with random seed {data.seed}
-              {data.done > 1 &&
-                `. The previous ${data.done === 2 ? 'simulated run' : `${data.done - 1} simulated runs`} passed`}
-              .
-            </p>
-          </div>
+          <Verdict {...data.prediction} testId="predicted-verdict" />
+          {data.done > 1 && <p className="text-dim">Earlier runs that passed: {data.done - 1}.</p>}
           {runs > 1 && (wanted === 1 || isFetching) && (
             <Button
               needsEngine
@@ -71,11 +64,11 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
             </Button>
           )}
           <Writes {...data.prediction} />
-          <Expectations {...data.prediction} />
           <LateWrites {...data.prediction} />
           <Steps {...data.prediction} />
           <WhatIfButton given={given} />
-          <Fold title="Simulator assumptions">
+          <Fold title="Criteria and assumptions">
+            <Expectations {...data.prediction} />
             <p className="text-xs text-dim">{data.prediction.limits.join(' ')}</p>
           </Fold>
         </div>
@@ -117,7 +110,7 @@ function Writes({ figures: { seconds }, faults }: Prediction) {
         })}
       </svg>
       <figcaption className="mt-1 text-xs text-faint">
-        Writes per second over {seconds.length} seconds, with a peak of {most}. Faults are shaded.
+        Writes per second over {seconds.length} s (peak {most}); faults shaded
       </figcaption>
     </figure>
   );

@@ -200,3 +200,21 @@ expect:
   write gap: 2 failovers
 `,
 ] as const;
+
+/** The question that each of these drills answers. */
+export const drillQuestions: Readonly<Record<string, string>> = {
+  'leader-alone': 'Do writes resume if the leader is cut off?',
+  'kill-storm': 'Does the cluster survive repeated crashes?',
+  'paused-leader': 'Can a frozen leader serve stale data?',
+  'half-dead-switch': 'Do writes continue over flapping links?',
+  'one-way-loss': 'Do writes resume if links fail in one direction?',
+  chain: 'Is a leader elected in a partial partition?',
+  'minority-site': "Can the cluster lose the leader's site?",
+  'full-disks': 'Do writes resume after disks were full?',
+  'slow-leader-disk': "Does the leader's slow disk stop writes?",
+  'slow-follower': 'Does a slow follower delay the others?',
+  'power-cut': 'Does a power cut lose writes?',
+  'replace-in-partition': 'Can an unreachable node be replaced?',
+  'paused-lock-holder': 'Can a client write after losing its lock?',
+  maintenance: 'Do clients notice a planned restart?',
+};

@@ -4,7 +4,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { Entries } from '../file/entries.ts';
-import { shippedDrills } from '../file/library.ts';
+import { drillQuestions, shippedDrills } from '../file/library.ts';
 
 const KIND = 'savedDrill';
 
@@ -65,6 +65,6 @@ function savedDrill(store: FleetStore, name: string): LibraryDrill | null {
 export function shipped(): LibraryDrill[] {
   return shippedDrills.map((text) => {
     const { name, about } = parseDrill(text, 'a shipped drill');
-    return { name, about, text, isSaved: false };
+    return { name, about, text, isSaved: false, question: drillQuestions[name] };
   });
 }
