@@ -52,7 +52,7 @@ export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLi
         className={cn(isOneLine && 'mr-2 inline-flex items-center gap-2 align-middle')}
       >
         <NodeStateMark state={state} />
-        {note !== '' && <span className="block pt-0.5 text-2xs text-dim">{note}</span>}
+        {note !== '' && <span className="block pt-0.5 text-xs text-dim">{note}</span>}
       </div>
       {children}
     </td>

@@ -126,8 +126,8 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     const folder = join(consoles.dist, 'disk2');
     mkdirSync(folder);
     const node = (await clusterNow())?.nodes.find(({ name }) => name === 'orders-2' || name === 'node-2');
-    await here.at('members-move').click();
-    await here.page.getByLabel('Node to move').selectOption(node?.nodeId ?? '');
+    await here.at(`actions-${node?.name}`).click();
+    await here.at(`action-move-${node?.name}`).click();
     await here.page.getByLabel('New data directory').fill(folder);
     await here.at('members-show').click();
     await here.shown(here.at('members-preview'), /copy its data and verify the copy with SHA-256/);
@@ -139,8 +139,8 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
 
   it('replaces a node on its own host', async () => {
     const node = (await clusterNow())?.nodes.at(-1);
-    await here.at('members-replace').click();
-    await here.page.getByLabel(/^Node to re/).selectOption(node?.nodeId ?? '');
+    await here.at(`actions-${node?.name}`).click();
+    await here.at(`action-replace-${node?.name}`).click();
     await here.page.getByLabel('Host for the new node').selectOption(node?.hostId ?? '');
     await here.at('members-show').click();
     await here.shown(here.dialog, new RegExp(`Replace ${node?.name} of orders by a new node on its own host`));
@@ -155,8 +155,8 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
 
   it('removes a node only once its name was typed', async () => {
     const node = (await clusterNow())?.nodes[0];
-    await here.at('members-remove').click();
-    await here.page.getByLabel(/^Node to re/).selectOption(node?.nodeId ?? '');
+    await here.at(`actions-${node?.name}`).click();
+    await here.at(`action-remove-${node?.name}`).click();
     await here.at('members-show').click();
     await here.shown(here.at('members-preview'), /after\s+3\s+2\s+3\s+1 tolerated/);
     // A new preview needs a new confirmation.

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { draftOf, emptyDraft, isSymmetric, linksOf, toggleAll, toggleLink } from './draft.ts';
+import { draftOf, emptyDraft, linksOf, toggleAll, toggleLink } from './draft.ts';
 import { stepOver } from './step-over.ts';
 
 const link = { from: 1, to: 2 };
@@ -21,9 +21,7 @@ describe('drawing', () => {
     expect(linksOf(toggleAll(full, row, false))).toEqual([]);
   });
 
-  it('knows a symmetric cut', () => {
-    expect(isSymmetric([link, { from: 2, to: 1 }])).toBe(true);
-    expect(isSymmetric([link])).toBe(false);
+  it('has each link once', () => {
     expect(linksOf(draftOf([link, link]))).toEqual([link]);
   });
 });

@@ -9,7 +9,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Countdown, Unknown } from '../../../ui/figures.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { formatClock, formatCount, plural } from '../../../words/format.ts';
+import { formatClock, formatCount } from '../../../words/format.ts';
 
 /** One drill can leave a dozen ended faults, which would fill the page. */
 const ENDED_SHOWN = 2;
@@ -25,8 +25,7 @@ export function FaultList({ cluster }: { cluster: ClusterView }) {
     </ul>
   );
   return (
-    <Card title="Faults" aside="faults expire automatically, even if this console is closed">
-      {faults.length === 0 && <p className="text-dim">No faults.</p>}
+    <Card title="Faults">
       {list(faults.filter((fault) => !earlier.includes(fault)))}
       {earlier.length > 0 && (
         <div className="mt-2">
@@ -44,9 +43,8 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
       <div className="flex items-center gap-3">
         <b className={cn('font-semibold', holding && 'text-fault')}>{stateOf(fault)}</b>
         <span className="name min-w-0">{fault.title}</span>
-        <span className="text-xs whitespace-nowrap text-faint">
-          {fault.links.length > 0 && `${plural(fault.links.length, 'link')} · `}since{' '}
-          {formatClock(fault.injectedAtUnixMs)} · <span className="font-mono text-2xs">{fault.faultId}</span>
+        <span className="whitespace-nowrap text-faint" title={fault.faultId}>
+          {formatClock(fault.injectedAtUnixMs)}
         </span>
         {holding && (
           <span className="ml-auto flex items-center gap-3">

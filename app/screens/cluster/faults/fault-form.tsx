@@ -1,0 +1,190 @@
+/** The form for every kind of fault: its settings, then the links or nodes that get it. */
+import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import { layerWords } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
+import {
+  aboutFault,
+  describeFault,
+  type FaultKindName,
+  faultKinds,
+  faultSettings,
+  faultTtl,
+  layersOf,
+  type SettingName,
+} from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
+import { actionSchema } from '../../../../electron/contract/actions.ts';
+import {
+  bareNumber,
+  bareRange,
+  bareUnit,
+  faultFields,
+  readClients,
+  readSetting,
+} from '../../../../electron/contract/fault-forms.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { findTargetsIn, labelTargets } from '../../../../electron/contract/targets.ts';
+import { ask } from '../../../actions/requests.ts';
+import { isHolding } from '../../../live/fault-state.ts';
+import { Button } from '../../../ui/button.tsx';
+import { CheckField } from '../../../ui/check-field.tsx';
+import { SelectField, TextField } from '../../../ui/field.tsx';
+import { useForm } from '../../../ui/use-form.ts';
+import { linkKey } from '../topology/links.ts';
+import { draftOf, emptyDraft, linksOf } from './draft.ts';
+import { LinkMatrix } from './link-matrix.tsx';
+import { presetsOf } from './presets.ts';
+
+const ttls = [
+  { value: '5000', label: '5 seconds' },
+  { value: '10000', label: '10 seconds' },
+  { value: '15000', label: '15 seconds' },
+  { value: '30000', label: '30 seconds' },
+  { value: '60000', label: '1 minute' },
+  { value: '300000', label: '5 minutes' },
+  { value: '900000', label: '15 minutes' },
+  { value: '3600000', label: '1 hour' },
+];
+
+const kinds = (['links', 'node', 'cluster', 'clients'] as const)
+  .flatMap((on) => faultKinds.filter((kind) => describeFault(kind).on === on))
+  .map((value) => ({ value, label: faultTitle(value) }));
+
+const usualSettings = Object.fromEntries(
+  Object.entries(faultSettings).map(([name, setting]) => [name, String(bareNumber(setting, setting.usual))]),
+) as Record<SettingName, string>;
+
+const blank = {
+  ...usualSettings,
+  kind: 'partition' as FaultKindName,
+  ttl: '',
+  from: '',
+  layer: '',
+  draft: emptyDraft,
+  bothWays: true,
+};
+
+export function useFaultForm({ clusterId, faults, place }: ClusterView) {
+  const form = useForm(blank, (values, reject) => {
+    const { settings, on } = describeFault(values.kind);
+    const numbers = settings.map((name) => {
+      const value = readSetting(faultSettings[name], values[name]);
+      return [name, typeof value === 'number' ? value : reject(name, bareRange(faultSettings[name]))];
+    });
+    const fields = faultFields(values.kind, Object.fromEntries(numbers));
+    if (on !== 'clients') return fields;
+    const clients = values.from.trim() === '' ? [] : readClients(values.from);
+    if (!Array.isArray(clients)) return reject('from', clients.message);
+    return {
+      ...fields,
+      clients,
+      actsIn: layersOf(values.kind).find((one) => place === 'system' && one === values.layer),
+    };
+  });
+  const { kind, ttl, draft } = form.values;
+  const isOnLinks = describeFault(kind).on === 'links';
+  const ttlMs = Number(ttl || (isOnLinks ? faultTtl.usual : USUAL_PAUSE_MS));
+  const links = isOnLinks ? linksOf(draft) : [];
+  const held = draftOf(
+    faults.filter((one) => isHolding(one) && one.kind === kind).flatMap((one) => (one.impairs ?? one).links),
+  );
+  const isInjected = links.length > 0 && links.every((link) => held.has(linkKey(link)));
+  if (isInjected) form.set({ draft: emptyDraft });
+  const actionOn = (target: object) =>
+    form.order && (actionSchema.safeParse({ ...form.order, ...target, clusterId, ttlMs }).data ?? null);
+  return { ...form, ttlMs, links, actionOn, linkAction: links.length > 0 ? actionOn({ links }) : null };
+}
+
+interface FormProps {
+  readonly cluster: ClusterView;
+  readonly form: ReturnType<typeof useFaultForm>;
+}
+
+export function FaultForm({ cluster, form }: FormProps) {
+  const { kind } = form.values;
+  const { settings, on } = describeFault(kind);
+  const layers = layersOf(kind).map((value) => ({ value, label: layerWords[value] }));
+  return (
+    <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
+      <div className="grid grid-cols-2 gap-3">
+        <SelectField label="Fault" hint={aboutFault(kind)} options={kinds} {...form.field('kind')} />
+        <SelectField label={faultTtl.label} options={ttls} {...form.field('ttl')} value={form.ttlMs} />
+        {settings.map((name) => (
+          <TextField
+            key={name}
+            label={`${faultSettings[name].label}, ${bareUnit(faultSettings[name])}`}
+            {...form.field(name)}
+          />
+        ))}
+        {on === 'clients' && (
+          <TextField label="Only from addresses, networks or hosts" placeholder="all clients" {...form.field('from')} />
+        )}
+        {on === 'clients' && cluster.place === 'system' && layers.length > 1 && (
+          <SelectField label="Applied" options={layers} {...form.field('layer')} />
+        )}
+      </div>
+      {on === 'links' ? <LinkTargets {...{ cluster, form }} /> : <NodeTargets {...{ cluster, form }} />}
+    </div>
+  );
+}
+
+function LinkTargets({ cluster, form }: FormProps) {
+  const { linkAction } = form;
+  return (
+    <>
+      <LinkMatrix cluster={cluster} bothWays={form.values.bothWays} {...form.choice('draft')} />
+      <div className="flex flex-wrap gap-1.5">
+        {presetsOf(cluster).map(({ label, links }) => (
+          <Button key={label} size="sm" onClick={() => form.set({ draft: draftOf(links), bothWays: true })}>
+            {label}
+          </Button>
+        ))}
+      </div>
+      <div className="flex items-center gap-2">
+        <CheckField label="Both directions" className="mr-auto" {...form.check('bothWays')} />
+        {form.links.length > 0 ? (
+          <Button look="ghost" onClick={() => form.set({ draft: emptyDraft })}>
+            Clear
+          </Button>
+        ) : (
+          <span className="text-dim">Select a node or links.</span>
+        )}
+        <Button
+          needsEngine
+          look="primary"
+          data-testid="inject"
+          disabled={linkAction === null}
+          onClick={() => linkAction && ask(linkAction)}
+        >
+          Inject…
+        </Button>
+      </div>
+    </>
+  );
+}
+
+function NodeTargets({ cluster, form }: FormProps) {
+  const { kind } = form.values;
+  const { on } = describeFault(kind);
+  const groups = on === 'clients' ? [...labelTargets(cluster.nodes), 'minority', 'majority', 'all'] : [];
+  const targets = on === 'cluster' ? ['all'] : [...cluster.nodes.map(({ name }) => name), ...groups];
+  return (
+    <fieldset className="flex flex-wrap gap-1.5">
+      <legend className="mb-1 font-medium text-dim">Inject into</legend>
+      {targets.map((target) => {
+        const found = findTargetsIn(cluster, target);
+        const nodeIds = typeof found === 'string' ? null : found.map(({ nodeId }) => nodeId);
+        const action = nodeIds && form.actionOn({ nodeIds, nodeId: nodeIds[0] });
+        return (
+          <Button
+            key={target}
+            needsEngine
+            aria-label={`${faultTitle(kind)} ${target}…`}
+            disabled={action === null}
+            onClick={() => action && ask(action)}
+          >
+            {target}…
+          </Button>
+        );
+      })}
+    </fieldset>
+  );
+}

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { presetsOf } from './presets.ts';
+
+function labelsFor(length: number): string[] {
+  const nodes = Array.from({ length }, (_, at) => ({ memberSlot: at + 1 }));
+  return presetsOf({ nodes, leader: nodes[0] } as unknown as ClusterView).map(({ label }) => label);
+}
+
+it('offers only shapes that differ from isolating one node', () => {
+  expect(labelsFor(1)).toEqual([]);
+  expect(labelsFor(3)).toEqual(['Bridge', 'Chain', 'All links']);
+  expect(labelsFor(5)).toEqual(['Leader in minority', 'Halves', 'Bridge', 'Ring', 'Chain', 'All links']);
+});

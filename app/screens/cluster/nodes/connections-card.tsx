@@ -1,0 +1,152 @@
+import { useMutation } from '@tanstack/react-query';
+import { isBroken, type PathState } from '../../../../cluster-node/shared/contract/clients/probes.ts';
+import { CONSOLE_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
+import { waysOf } from '../../../actions/remedy-ways.ts';
+import { knownOfNode } from '../../../live/last-known.ts';
+import { calls } from '../../../state/calls.ts';
+import { useEngineReached } from '../../../state/connection.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { cn } from '../../../ui/class-names.ts';
+import { FindingIcon } from '../../../ui/condition.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
+import { AgeIfOld } from '../../../ui/figures.tsx';
+import { formatAge } from '../../../words/format.ts';
+import { isDown } from '../topology/links.ts';
+import { NodeMatrix } from '../topology/node-matrix.tsx';
+
+const portWords: Readonly<Record<PathState, string>> = {
+  untried: 'unknown',
+  notWatched: 'not monitored',
+  ok: '✓',
+  dropped: '✕ times out',
+  rejected: '✕ refused',
+  closed: '✕ closed immediately',
+  expired: '✕ certificate expired',
+  unresolved: '✕ unknown name',
+  untrusted: '✕ wrong certificate',
+  unanswered: '✕ no response',
+};
+
+const cell = 'name rounded-md border border-line px-2 py-1.5 text-center';
+
+/** What each node, and this console, reaches of the other nodes: their peer ports and their client ports. */
+export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, nodes, clients, health } = cluster;
+  const isCurrent = useEngineReached();
+  const unwatch = useMutation(calls.probes.unwatch.mutationOptions());
+  const clientPort = (from: number, to: NodeView) => {
+    if (clients === undefined || to.standing !== 'voter') return null;
+    const path = isCurrent ? clients.paths.find((one) => one.from === from && one.to === to.memberSlot) : undefined;
+    const state = path?.state ?? 'untried';
+    // A node that has peers does not call itself.
+    if ((state === 'ok' && from !== CONSOLE_SLOT) || (path === undefined && from === to.memberSlot)) return null;
+    return (
+      <p className={isBroken(state) ? 'text-bad' : 'text-dim'}>
+        {state !== 'ok' && 'client port '}
+        {portWords[state]}
+        {path?.isThroughSsh && ' through SSH'}
+      </p>
+    );
+  };
+  const renderCell = (from: NodeView, to: NodeView) => {
+    if (from === to) return clientPort(from.memberSlot, to);
+    const down = [from, to].find((node) => isDown(node, isCurrent));
+    if (down)
+      return (
+        <p className={cn(cell, 'bg-raise/40 text-faint')}>
+          {down.name} {down.condition}
+        </p>
+      );
+    const { text, tone } = peerLinkOf(from, to, isCurrent);
+    return (
+      <div className={cn(cell, tone)}>
+        {text}
+        {from.standing === 'voter' && clientPort(from.memberSlot, to)}
+      </div>
+    );
+  };
+  return (
+    <Card
+      title="Connections"
+      help="Each cell shows the round-trip time to a peer, or the last contact over a broken link (✕). The nodes and this console also send a read to each client port every few seconds. A cell mentions the client port unless it responds."
+    >
+      <NodeMatrix
+        nodes={nodes}
+        renderCell={renderCell}
+        renderHeader={(name, node, side) => (
+          <>
+            {name}
+            {side === 'from' && <AgeIfOld seen={knownOfNode(node)} />}
+          </>
+        )}
+      >
+        {clients && (
+          <tr>
+            <th scope="row" className="pr-2 text-left font-normal whitespace-nowrap">
+              this console
+            </th>
+            {nodes.map((to) => (
+              <td key={to.nodeId} className={cell}>
+                {clientPort(CONSOLE_SLOT, to)}
+              </td>
+            ))}
+          </tr>
+        )}
+      </NodeMatrix>
+      {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
+        <Button
+          needsEngine
+          className="mt-2"
+          title="For client ports that you blocked on purpose. Each connection is ignored only until it works again."
+          disabled={unwatch.isPending}
+          onClick={() => unwatch.mutate({ clusterId })}
+        >
+          Ignore the failing connections
+        </Button>
+      )}
+      <FailureNote failure={unwatch.error} />
+      <Placement cluster={cluster} />
+    </Card>
+  );
+}
+
+function peerLinkOf(from: NodeView, to: NodeView, isCurrent: boolean): { text: string; tone?: string } {
+  const peer = knownOfNode(from).sample?.peers.find(({ memberSlot }) => memberSlot === to.memberSlot);
+  if (peer === undefined) return { text: 'unknown', tone: 'hatched text-unknown' };
+  const isHeard = from.hears?.includes(to.memberSlot);
+  if (!isCurrent || from.sample === null)
+    return { text: isHeard ? 'was connected' : '✕ had no contact', tone: 'border-dashed text-faint' };
+  if (isHeard) return { text: peer.roundTripMs === null ? 'connected' : formatDuration(peer.roundTripMs) };
+  const text = peer.heardMsAgo === null ? '✕ no contact yet' : `✕ ${formatAge(peer.heardMsAgo)} ago`;
+  return { text, tone: 'border-dashed border-fault bg-faultwash text-fault' };
+}
+
+/** Which racks and sites the cluster can lose, and whether its leader is in the preferred site. */
+function Placement({ cluster }: { cluster: ClusterView }) {
+  const { survival = [], leaderSite } = cluster;
+  if (survival.length === 0 && leaderSite === undefined) return null;
+  return (
+    <ul data-testid="placement" className="name mt-2.5 grid gap-1.5 border-t border-line pt-2.5">
+      {survival.map(({ key, text, stopsWrites, unknown }) => (
+        <li key={key} className="grid grid-cols-[auto_1fr] items-start gap-2">
+          <FindingIcon level={stopsWrites.length > 0 ? 'warn' : unknown.length > 0 ? 'unknown' : 'ok'} />
+          {text}
+        </li>
+      ))}
+      {leaderSite && (
+        <li className="grid grid-cols-[auto_1fr] items-start gap-2">
+          <FindingIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
+          {leaderSite.text}
+          {waysOf(leaderSite.remedies, cluster).map(({ label, run }) => (
+            <Button key={label} needsEngine size="sm" className="col-start-2 justify-self-start" onClick={run}>
+              {label}
+            </Button>
+          ))}
+        </li>
+      )}
+    </ul>
+  );
+}
