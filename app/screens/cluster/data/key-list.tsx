@@ -67,7 +67,7 @@ function Row({ entry, within }: { entry: KeyEntry; within: string }) {
     <>
       <Icon aria-hidden className={cn('size-3.5 shrink-0', entry.kind === 'folder' ? 'text-accent' : 'text-faint')} />
       <RowName text={nameOf(entry).slice(within.length) || '(no name)'} />
-      <span className="shrink-0 text-2xs text-faint">
+      <span className="shrink-0 text-xs text-faint">
         {entry.kind === 'folder'
           ? plural(entry.keys, 'key')
           : `${isDeleted ? 'deleted at ' : ''}revision ${formatCount(entry.modRevision)}`}

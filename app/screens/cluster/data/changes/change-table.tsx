@@ -1,4 +1,3 @@
-import { Undo2 } from 'lucide-react';
 import type { ReactNode } from 'react';
 import type { ListedChange } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
@@ -10,24 +9,27 @@ import {
 } from '../../../../../electron/contract/change-list.ts';
 import type { Columns } from '../../../../../electron/contract/tables.ts';
 import { linkToKey } from '../../../../route/data-places.ts';
-import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
 import { formatCount, formatMoment } from '../../../../words/format.ts';
 import { RowName } from '../panes.tsx';
+import { UndoButton, type UndoScope } from './undo-button.tsx';
 
-/** One row for each revision. `onUndo` null: nothing can be changed here. */
-export function ChangeTable(props: {
-  clusterId: string;
-  changes: readonly ListedChange[];
-  onUndo: ((revision: number) => void) | null;
-}) {
-  const { onUndo } = props;
+/** One row for each revision. `isPartial`: a filter may hide later changes of the same keys. */
+export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedChange[]; isPartial: boolean }) {
+  const { scope, changes, isPartial } = props;
+  // An undo always records a reason, if the cluster records changes at all.
+  const possibleUndos = changes.filter(({ stamp }) => stamp === null || whyText(stamp) !== '');
+  const mayBeUndone = ({ revision, prefix }: ListedChange) =>
+    isPartial ||
+    possibleUndos.some(
+      (later) => later.revision > revision && (later.prefix.startsWith(prefix) || prefix.startsWith(later.prefix)),
+    );
   return (
     <Table
       data-testid="changes"
-      rows={props.changes}
-      columns={columnsOf(props.clusterId)}
+      rows={changes}
+      columns={columnsOf(scope.clusterId)}
       classes={{
         time: 'w-0 whitespace-nowrap text-dim',
         change: 'w-0 whitespace-nowrap',
@@ -37,17 +39,7 @@ export function ChangeTable(props: {
       }}
       figures={['revision']}
       keyOf={(one) => String(one.revision)}
-      renderActions={({ revision }) => (
-        <Button
-          needsEngine
-          size="sm"
-          disabled={onUndo === null}
-          aria-label={`Undo revision ${formatCount(revision)}…`}
-          onClick={() => onUndo?.(revision)}
-        >
-          <Undo2 aria-hidden className="size-3.5" /> Undo…
-        </Button>
-      )}
+      renderActions={(one) => <UndoButton scope={scope} revision={one.revision} mayBeUndone={mayBeUndone(one)} />}
     />
   );
 }

@@ -24,10 +24,10 @@ import { Foot } from '../panes.tsx';
 import { readAgain } from '../read-again.ts';
 import { useSettled } from '../use-settled.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
-import { ChangeTable } from './change-table.tsx';
+import { ChangeSentence, ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
 import { filterIn, isFiltered, noFilter, patternsProblem } from './filter.ts';
-import { LargestDeletion } from './largest-deletion.tsx';
+import { UndoButton } from './undo-button.tsx';
 import { UndoDialog } from './undo-dialog.tsx';
 import type { Undoing } from './undo-form.tsx';
 
@@ -74,6 +74,8 @@ export function ChangesView(source: Source) {
   const { prefix, match } = filter;
   const undo =
     asKnownBy === null ? (revision: number) => setUndoing({ prefix, match, spans: [[revision, revision]] }) : null;
+  const scope = { clusterId, prefix, match, onUndo: undo };
+  const isPartial = filter.onlyDeletions || filter.by !== '' || filter.toUnixMs !== null;
   return (
     <>
       <ChangesBar filter={filterIn(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
@@ -90,12 +92,17 @@ export function ChangesView(source: Source) {
         )}
         {list.error === null && <FailureNote failure={activity.error} className="m-3" />}
         {largest && largest.deletes >= MANY_KEYS && (
-          <LargestDeletion {...{ clusterId, prefix, match }} change={largest} onUndo={undo} />
+          <div className="flex items-center gap-2 border-b border-line px-3.5 py-2" data-testid="largest-deletion">
+            <p className="min-w-0 flex-1">
+              <span className="text-dim">Largest deletion:</span> <ChangeSentence change={largest} />
+            </p>
+            <UndoButton mayBeUndone isPrimary scope={scope} revision={largest.revision} />
+          </div>
         )}
         {list.isLoading && <Busy className="p-4">Reading the changes…</Busy>}
         {first !== undefined && (
           <ScrollRegion label="Changes" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
-            {changes.length > 0 && <ChangeTable {...{ clusterId, changes }} onUndo={undo} />}
+            {changes.length > 0 && <ChangeTable {...{ scope, changes, isPartial }} />}
             <div className="flex items-center gap-3 py-3 text-dim">
               {!list.hasNextPage && endText(pages, filter)}
               {list.hasNextPage && pages.length >= MOST_PAGES && 'For older changes, use the filters.'}

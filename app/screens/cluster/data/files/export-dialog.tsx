@@ -6,6 +6,7 @@ import { Busy } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { saveFile } from '../../../../ui/save-file.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
+import { useForm } from '../../../../ui/use-form.ts';
 import { formatCount, plural } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
 import type { ShownKeys } from '../keys-view.tsx';
@@ -16,7 +17,10 @@ export function ExportDialog(
   props: ChangedCluster & { asKnownBy: string | null; shown: ShownKeys | null; onClose: () => void },
 ) {
   const { clusterId, clusterName: cluster, asKnownBy } = props;
-  const [prefix, setPrefix] = useState(props.shown?.prefix ?? '');
+  const form = useForm(
+    { prefix: props.shown?.prefix ?? '' },
+    ({ prefix }, reject) => reject('prefix', keyProblem(prefix)) ?? prefix,
+  );
   const revision = props.shown?.revision ?? null;
   const [progress, setProgress] = useState('');
   const archive = useArchive();
@@ -44,7 +48,7 @@ export function ExportDialog(
       description="Creates a JSON file with the keys and values at one revision, including binary data. To include history, users and roles, take a backup instead."
       verb="Export"
       testId="export-run"
-      order={keyProblem(prefix) === null ? prefix : null}
+      order={form.order}
       run={save}
       progress={<Busy>{progress}</Busy>}
       onStop={() => (isStopped.current = true)}
@@ -56,9 +60,7 @@ export function ExportDialog(
         placeholder="all keys"
         className="[&>input]:font-mono"
         hint="The file is not encrypted, and values may be secrets."
-        problem={keyProblem(prefix)}
-        value={prefix}
-        onChange={(event) => setPrefix(event.target.value)}
+        {...form.field('prefix')}
       />
       {props.shown?.isFiltered && (
         <Sentences

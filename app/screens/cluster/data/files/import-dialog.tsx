@@ -10,6 +10,7 @@ import { failureOf } from '../../../../state/failure.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
+import { useForm } from '../../../../ui/use-form.ts';
 import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
 import { readAgain } from '../read-again.ts';
@@ -18,8 +19,8 @@ import { sourceOfChosenFile } from './chosen-file.ts';
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
   /** `round` counts the choices of a file. */
   const [{ file, round }, setFile] = useState<{ file: File | undefined; round: number }>({ file: undefined, round: 0 });
-  const [withLeased, setWithLeased] = useState(false);
-  const [overwrite, setOverwrite] = useState(false);
+  const form = useForm({ withLeased: false, overwrite: false });
+  const { withLeased, overwrite } = form.values;
   const [standing, setStanding] = useState<(Imported & { total: number }) | null>(null);
   const isStopped = useRef(false);
   useEffect(() => () => void (isStopped.current = true), []);
@@ -79,16 +80,14 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
               <CheckField
                 label={`Overwrite ${plural(plan.tallies.different, 'key')} whose value differs from the file`}
                 hint="The import stops if it reaches a key that a client has changed since this preview. Overwritten keys keep their leases."
-                checked={overwrite}
-                onChange={setOverwrite}
+                {...form.check('overwrite')}
               />
             )}
             {plan.leased > 0 && (
               <CheckField
                 label={`Also import ${plural(plan.leased, 'key')} that had a lease`}
                 hint="New keys are created without a lease, so they never expire. An imported lock would be held forever."
-                checked={withLeased}
-                onChange={setWithLeased}
+                {...form.check('withLeased')}
               />
             )}
           </>

@@ -60,7 +60,7 @@ export function LeasesView(source: Source) {
           ) : (
             <RowName text={row.keys[0]} />
           )}
-          {row.keyCount > 1 && <span className="shrink-0 text-2xs text-faint">+ {formatCount(row.keyCount - 1)}</span>}
+          {row.keyCount > 1 && <span className="shrink-0 text-xs text-faint">+ {formatCount(row.keyCount - 1)}</span>}
         </>
       )}
     />

@@ -48,7 +48,7 @@ export function VersionList(props: {
                   onClick={() => props.onShow(one)}
                 >
                   <span className="block truncate text-xs font-medium">revision {formatCount(one.revision)}</span>
-                  <span className="block truncate text-2xs text-dim">
+                  <span className="block truncate text-xs text-dim">
                     version {formatCount(one.version)} · {formatBytes(one.valueBytes)}
                   </span>
                   <Made stamp={one.stamp} />
@@ -87,10 +87,10 @@ export function VersionList(props: {
 
 /** When a version was made, by whom, and why. */
 function Made({ stamp }: { stamp: Stamp | null }) {
-  if (stamp === null) return <span className="block text-2xs text-faint">time and author {NOT_RECORDED}</span>;
+  if (stamp === null) return <span className="block text-xs text-faint">time and author {NOT_RECORDED}</span>;
   const why = whyText(stamp);
   return (
-    <span className="block text-2xs text-dim [overflow-wrap:anywhere]">
+    <span className="block text-xs text-dim [overflow-wrap:anywhere]">
       {formatMoment(stamp.atUnixMs)}
       <span className="block">{byText(stamp)}</span>
       {why !== '' && (

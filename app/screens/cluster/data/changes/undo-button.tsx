@@ -1,0 +1,47 @@
+import { useQuery } from '@tanstack/react-query';
+import { Undo2 } from 'lucide-react';
+import { leftAlone, type UndoQuestion } from '../../../../../electron/contract/key-undo.ts';
+import { calls } from '../../../../state/calls.ts';
+import { Button } from '../../../../ui/button.tsx';
+import { useIsNear } from '../../../../ui/use-is-near.ts';
+import { formatCount } from '../../../../words/format.ts';
+
+export interface UndoScope extends Pick<UndoQuestion, 'clusterId' | 'prefix' | 'match'> {
+  /** null: the cluster cannot be written. */
+  readonly onUndo: ((revision: number) => void) | null;
+}
+
+/** Offers to undo a revision. With `mayBeUndone`, it asks the cluster whether anything is left to undo. */
+export function UndoButton(props: { scope: UndoScope; revision: number; mayBeUndone: boolean; isPrimary?: boolean }) {
+  const { revision } = props;
+  const { onUndo, ...keys } = props.scope;
+  const { ref, isNear } = useIsNear<HTMLSpanElement>();
+  const { data: preview } = useQuery(
+    calls.kv.previewUndo.queryOptions({
+      input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
+      enabled: onUndo !== null && props.mayBeUndone && isNear,
+      // Writes and the Refresh button invalidate it. Scrolling must not.
+      staleTime: Number.POSITIVE_INFINITY,
+    }),
+  );
+  return (
+    <span ref={ref} className="flex h-7 shrink-0 items-center">
+      {preview?.plan.total === 0 ? (
+        <span className="text-dim" title={leftAlone(preview.tallies).join(' ')}>
+          Nothing left to undo
+        </span>
+      ) : (
+        <Button
+          needsEngine
+          size="sm"
+          look={props.isPrimary ? 'primary' : 'plain'}
+          disabled={onUndo === null}
+          aria-label={`Undo revision ${formatCount(revision)}…`}
+          onClick={() => onUndo?.(revision)}
+        >
+          <Undo2 aria-hidden className="size-3.5" /> Undo…
+        </Button>
+      )}
+    </span>
+  );
+}
