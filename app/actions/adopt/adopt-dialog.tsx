@@ -2,7 +2,7 @@
  * Takes over a cluster from the signed record on its hosts. The first step only reads the record; the second adopts
  * exactly that record.
  */
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { Adoption } from '../../../electron/contract/adoption.ts';
 import { adoptedColumns, type Columns } from '../../../electron/contract/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
@@ -11,6 +11,7 @@ import { HostReachability } from '../../ui/condition.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Sentences } from '../../ui/sentences.tsx';
 import { Table } from '../../ui/table.tsx';
+import { type Fields, useForm } from '../../ui/use-form.ts';
 import { formatDateTime } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
@@ -20,12 +21,12 @@ export function AdoptDialog(props: {
   about: { hostIds: readonly string[]; cluster: string } | null;
   onClose: () => void;
 }) {
-  const [fields, setFields] = useState<AdoptFields>({
+  const form = useForm<AdoptFields>({
     hostIds: props.about?.hostIds ?? [],
     cluster: props.about?.cluster ?? '',
     authority: '',
   });
-  const { hostIds, cluster, authority } = fields;
+  const { hostIds, cluster, authority } = form.values;
   const order = { hostIds: [...hostIds], cluster: cluster.trim() || null, authority: authority.trim() || null };
   return (
     <ChangeDialog
@@ -46,7 +47,7 @@ export function AdoptDialog(props: {
       renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
       resultButtons={({ clusterId }) => [openClusterButton(clusterId, props.onClose)]}
     >
-      <AdoptForm fields={fields} onChange={setFields} isFixed={props.about !== null} />
+      <AdoptForm form={form} isFixed={props.about !== null} />
     </ChangeDialog>
   );
 }
@@ -83,14 +84,12 @@ interface AdoptFields {
  * Selects the hosts to ask. One host with a node is enough, because the record names the others. `isFixed`: the cluster
  * and its hosts are already known.
  */
-function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields) => void; isFixed: boolean }) {
-  const { fields, onChange } = props;
-  const hosts = useHosts().filter((host) => !props.isFixed || fields.hostIds.includes(host.hostId));
+function AdoptForm(props: { form: Fields<AdoptFields>; isFixed: boolean }) {
+  const { form } = props;
+  const { hostIds } = form.values;
+  const hosts = useHosts().filter((host) => !props.isFixed || hostIds.includes(host.hostId));
   const toggle = (hostId: string, chosen: boolean) =>
-    onChange({
-      ...fields,
-      hostIds: chosen ? [...fields.hostIds, hostId] : fields.hostIds.filter((each) => each !== hostId),
-    });
+    form.set({ hostIds: chosen ? [...hostIds, hostId] : hostIds.filter((each) => each !== hostId) });
   return (
     <div className="grid gap-3">
       <fieldset disabled={props.isFixed}>
@@ -107,7 +106,7 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
               <input
                 type="checkbox"
                 className="size-4 accent-accent"
-                checked={fields.hostIds.includes(host.hostId)}
+                checked={hostIds.includes(host.hostId)}
                 onChange={(event) => toggle(host.hostId, event.target.checked)}
               />
               <span className="truncate font-medium">{host.name}</span>
@@ -123,16 +122,14 @@ function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields)
             label="Cluster"
             placeholder="detected automatically"
             hint="Enter a name or ID if the hosts have several clusters."
-            value={fields.cluster}
-            onChange={(event) => onChange({ ...fields, cluster: event.target.value })}
+            {...form.field('cluster')}
           />
         )}
         <TextField
           label="CA fingerprint"
           placeholder="SHA256:…"
           hint="To see the fingerprint, export the CA key on a console that already manages the cluster. If you leave this empty, Synod trusts the fingerprint that the hosts report."
-          value={fields.authority}
-          onChange={(event) => onChange({ ...fields, authority: event.target.value })}
+          {...form.field('authority')}
         />
       </div>
     </div>

@@ -53,7 +53,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
         <Part title="Commands" of={entry}>
           {commands.map((command, at) => (
             // oxlint-disable-next-line react/no-array-index-key -- a list that is never reordered
-            <tr key={at} className="align-top font-mono text-2xs">
+            <tr key={at} className="align-top font-mono text-xs">
               <td className="pr-3 whitespace-nowrap text-dim">{command.host}</td>
               <td className="w-full pr-3 [overflow-wrap:anywhere]">{command.command}</td>
               <td className="pr-3 whitespace-nowrap text-dim">

@@ -31,7 +31,8 @@ export function KindSwitch({ value, onChange }: { value: RestoreKind; onChange: 
 }
 
 export function MomentPicker({ source }: { source: MomentSource }) {
-  const { owners, ownerId, place, own, found, replay, progress } = source;
+  const { form, owners, place, own, found, replay, progress } = source;
+  const { ownerId } = form.values;
   const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
     backups?.settings.store ? { value, label: `${name}: ${locationOf(backups.settings.store)}` } : [],
   );
@@ -56,8 +57,7 @@ export function MomentPicker({ source }: { source: MomentSource }) {
       {stores.length > 0 && (
         <SelectField
           label="Backup destination"
-          value={ownerId}
-          onChange={(event) => source.setOwnerId(event.target.value)}
+          {...form.field('ownerId')}
           options={[...stores, { value: OTHER_PLACE, label: 'Another location…' }]}
         />
       )}
@@ -88,10 +88,10 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
             icon={History}
             isPicked={hasSeveral && clusterId === source.cluster}
             onClick={() => {
-              source.pickCluster(clusterId);
+              source.form.set({ pickedId: clusterId });
               // The current history may have a revision of the same number.
-              if (isDiscarded) source.setTyped({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
-              else source.setTyped({ kind: 'revision', text: String(to.revision) });
+              if (isDiscarded) source.form.set({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
+              else source.form.set({ kind: 'revision', text: String(to.revision) });
             }}
             aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeDoubts({ isDiscarded, isUnverified })}`}
           >
@@ -118,9 +118,9 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
 }
 
 function TargetForm({ source }: { source: MomentSource }) {
-  const { typed, setTyped, found, cluster, replay, identity, setIdentity } = source;
-  const { kind, text } = typed;
-  const read = targetIn(typed, engineNow());
+  const { form, found, cluster, replay } = source;
+  const { kind, text } = form.values;
+  const read = targetIn(form.values, engineNow());
   const target = typeof read === 'string' ? null : read;
   const needsKey =
     found?.backups.some((one) => one.isEncrypted && one.clusterId === (cluster ?? one.clusterId)) ||
@@ -141,7 +141,7 @@ function TargetForm({ source }: { source: MomentSource }) {
         <Segmented
           label="How to specify the point in time"
           value={kind}
-          onChange={(next) => setTyped({ kind: next, text: '' })}
+          onChange={(next) => form.set({ kind: next, text: '' })}
           options={[
             { value: 'time', label: 'By time' },
             { value: 'revision', label: 'By revision' },
@@ -156,12 +156,11 @@ function TargetForm({ source }: { source: MomentSource }) {
           hint={
             kind === 'time' ? timeHint : 'The last revision to keep. To revert a change, enter the revision before it.'
           }
+          {...form.field('text')}
           problem={typeof read === 'string' ? read : null}
-          value={text}
-          onChange={(event) => setTyped({ kind, text: event.target.value })}
         />
       )}
-      {needsKey && <IdentityField value={identity} onChange={setIdentity} />}
+      {needsKey && <IdentityField {...form.choice('identity')} />}
       <Button
         needsEngine
         type="submit"
@@ -186,7 +185,7 @@ function Refusal({ source }: { source: MomentSource }) {
   if (error === null) return null;
   const revisions = (failureOf(error).remedies ?? []).flatMap(({ revision }) => revision ?? []);
   const take = (revision: number) => {
-    source.setTyped({ kind: 'revision', text: String(revision) });
+    source.form.set({ kind: 'revision', text: String(revision) });
     source.begin({ kind: 'revision', revision });
   };
   return (

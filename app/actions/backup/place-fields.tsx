@@ -1,38 +1,38 @@
 /** A store that the operator names, with its login, and what it holds. */
 import { useMutation } from '@tanstack/react-query';
-import { useState } from 'react';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
-import { loginOf, NO_LOGIN, S3Fields } from './s3-fields.tsx';
+import { useForm } from '../../ui/use-form.ts';
+import { isS3Location, loginOf, NO_LOGIN, S3Fields } from './s3-fields.tsx';
 
 export function usePlace() {
-  const [location, setLocation] = useState('');
-  const [typed, setTyped] = useState(NO_LOGIN);
+  const form = useForm({ ...NO_LOGIN, location: '' }, (values) => {
+    const location = values.location.trim();
+    if (!isS3Location(location)) return location === '' ? null : { location };
+    return values.accessKey === '' || values.secretKey === '' ? null : { location, login: loginOf(values) };
+  });
   const listing = useMutation(calls.backups.stored.mutationOptions());
-  return { location, setLocation, typed, setTyped, listing };
+  return { form, listing };
 }
 
 /** `verb`: the text of the button that lists it. */
 export function PlaceFields({ place, verb }: { place: ReturnType<typeof usePlace>; verb: string }) {
-  const { location, setLocation, typed, setTyped, listing } = place;
-  const isS3 = /^https?:\/\//.test(location.trim());
-  const isWhole = location.trim() !== '' && (!isS3 || (typed.accessKey !== '' && typed.secretKey !== ''));
+  const { form, listing } = place;
   return (
     <>
       <TextField
         label="Location"
         hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, HOST:/DIRECTORY for a host in the fleet, or a directory on this computer"
-        value={location}
-        onChange={(event) => setLocation(event.target.value)}
+        {...form.field('location')}
       />
-      {isS3 && <S3Fields typed={typed} onChange={setTyped} />}
+      {isS3Location(form.values.location) && <S3Fields form={form} />}
       <Button
         needsEngine
         className="justify-self-start"
-        disabled={!isWhole || listing.isPending}
-        onClick={() => listing.mutate({ location: location.trim(), ...(isS3 && { login: loginOf(typed) }) })}
+        disabled={form.order === null || listing.isPending}
+        onClick={() => form.order && listing.mutate(form.order)}
       >
         {listing.isPending ? 'Searching…' : verb}
       </Button>

@@ -3,10 +3,13 @@ import { SSE_ALGORITHMS } from '../../../cluster-node/shared/contract/services/b
 import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
 import { AreaField, SelectField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
+import type { Fields } from '../../ui/use-form.ts';
 
 type Encryption = Partial<Record<'sse' | 'sseKmsKeyId', string | undefined>>;
 export type TypedLogin = Readonly<Record<keyof S3Login, string> & Encryption>;
 export const NO_LOGIN: TypedLogin = { accessKey: '', secretKey: '', sessionToken: '', region: '', ca: '' };
+
+export const isS3Location = (location: string): boolean => /^https?:\/\//.test(location.trim());
 
 /** Without the optional fields that are empty. */
 export function loginOf(typed: TypedLogin): S3Login & Encryption {
@@ -22,17 +25,8 @@ export function loginOf(typed: TypedLogin): S3Login & Encryption {
   };
 }
 
-export function S3Fields(props: {
-  typed: TypedLogin;
-  onChange: (typed: TypedLogin) => void;
-  secretHint?: string;
-  isForUploads?: boolean;
-}) {
-  const { typed, onChange } = props;
-  const field = (name: keyof TypedLogin) => ({
-    value: typed[name] ?? '',
-    onChange: (event: { target: { value: string } }) => onChange({ ...typed, [name]: event.target.value }),
-  });
+export function S3Fields(props: { form: Fields<TypedLogin>; secretHint?: string; isForUploads?: boolean }) {
+  const { values: typed, field } = props.form;
   return (
     <>
       <div className="grid grid-cols-3 gap-3">

@@ -9,6 +9,7 @@ import { fleet } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
+import { useForm } from '../../ui/use-form.ts';
 import { usePlace } from './place-fields.tsx';
 
 export const OTHER_PLACE = '';
@@ -44,18 +45,21 @@ export function useMoment({
 }) {
   const clusters = useStore(fleet, (value) => value?.clusters ?? NO_CLUSTERS);
   const owners = clusters.filter(({ backups }) => backups?.settings.store);
-  const [ownerId, setOwnerId] = useState(
-    (into ? owners.find(({ clusterId }) => clusterId === into.clusterId) : owners[0])?.clusterId ?? OTHER_PLACE,
-  );
+  const owner = into ? owners.find(({ clusterId }) => clusterId === into.clusterId) : owners[0];
+  const form = useForm({
+    ownerId: owner?.clusterId ?? OTHER_PLACE,
+    pickedId: '',
+    kind: 'time' as Typed['kind'],
+    text: '',
+    identity: '',
+  });
+  const { ownerId, pickedId, identity } = form.values;
   const place = usePlace();
   const isOwn = ownerId !== OTHER_PLACE;
   const own = useQuery(
     calls.backups.scheduled.queryOptions({ input: isShown && isOwn ? { clusterId: ownerId } : skipToken }),
   );
   const found = isOwn ? own.data : place.listing.data;
-  const [pickedId, pickCluster] = useState<string>();
-  const [typed, setTyped] = useState<Typed>({ kind: 'time', text: '' });
-  const [identity, setIdentity] = useState('');
   const [request, setRequest] = useState<ReplayRequest | null>(
     unfinished === undefined ? null : { target: { kind: 'revision', revision: unfinished }, into: into?.name },
   );
@@ -79,10 +83,8 @@ export function useMoment({
     if (JSON.stringify(next) === JSON.stringify(request)) void replay.refetch();
     else setRequest(next);
   };
-  const store = { owners, ownerId, setOwnerId, place, own, found, cluster, pickCluster };
-  const form = { typed, setTyped, identity, setIdentity };
   /** Also stops a replay. */
   const reset = () => setRequest(null);
-  return { ...store, ...form, begin, reset, progress, replay, replayed: replay.data ?? null };
+  return { form, owners, place, own, found, cluster, begin, reset, progress, replay, replayed: replay.data ?? null };
 }
 export type MomentSource = ReturnType<typeof useMoment>;

@@ -1,23 +1,27 @@
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
+import { readDuration } from '../../../electron/contract/quantities.ts';
 import { calls } from '../../state/calls.ts';
 import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
+import { useForm } from '../../ui/use-form.ts';
 import { plural } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { stepsPreview } from '../steps-preview.tsx';
-import { useDuration } from './use-duration.ts';
 
 /** `children`: a choice of the hosts. */
 export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
   const { hosts, children } = props;
-  const [command, setCommand] = useState('');
-  const [allowsDegraded, setAllowsDegraded] = useState(false);
-  const turn = useDuration('1h', turnBounds);
-  const wait = useDuration('15m', rebootWaitBounds);
+  const form = useForm({ command: '', allowsDegraded: false, duration: '1h', wait: '15m' }, (values, reject) => {
+    const forMs = readDuration(values.duration, { ...turnBounds, step: 1 });
+    if (typeof forMs !== 'number') return reject('duration', forMs.message);
+    const waitMs = readDuration(values.wait, { ...rebootWaitBounds, step: 1 });
+    if (typeof waitMs !== 'number') return reject('wait', waitMs.message);
+    return { forMs, waitMs, command: values.command.trim() || null, allowsDegraded: values.allowsDegraded };
+  });
   const names = listed(hosts.map(({ name }) => name));
   const localNames = hosts.filter(({ origin }) => origin === 'lab').map(({ name }) => name);
   return (
@@ -27,16 +31,9 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
       look="danger"
       size={children ? 'lg' : 'md'}
-      mayRun={hosts.length > 0 && localNames.length === 0 && turn.ms !== undefined && wait.ms !== undefined}
+      mayRun={hosts.length > 0 && localNames.length === 0}
       asksWhy
-      order={{
-        kind: 'reboot' as const,
-        hostIds: hosts.map(({ hostId }) => hostId),
-        command: command.trim() || null,
-        forMs: turn.ms,
-        waitMs: wait.ms,
-        allowsDegraded,
-      }}
+      order={form.order && { kind: 'reboot' as const, hostIds: hosts.map(({ hostId }) => hostId), ...form.order }}
       preview={stepsPreview}
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
@@ -55,26 +52,24 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       <TextField
         label="Command before the reboot (optional, runs as root)"
         placeholder="apt-get update && apt-get -y upgrade"
-        value={command}
-        onChange={(event) => setCommand(event.target.value)}
+        {...form.field('command')}
       />
       <div className="grid grid-cols-2 gap-3">
         <TextField
           label="Maintenance time per host"
           hint="If your command takes longer, the host is not rebooted."
-          {...turn.field}
+          {...form.field('duration')}
         />
         <TextField
           label="Maximum wait"
           hint="The operation fails if any one wait, such as for a host to boot, takes longer."
-          {...wait.field}
+          {...form.field('wait')}
         />
       </div>
       <CheckField
         label="Allow a degraded cluster"
         hint="Reboots a host even if another node is down, as long as a quorum remains."
-        checked={allowsDegraded}
-        onChange={setAllowsDegraded}
+        {...form.check('allowsDegraded')}
       />
     </ChangeDialog>
   );

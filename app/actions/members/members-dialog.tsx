@@ -23,7 +23,7 @@ export function MembersDialog(props: {
   const form = useMembersForm(kind, cluster, nodeId);
   const { run, title, deletes } = words[kind];
   // Includes nodes that are being removed, so that their names stay known.
-  const name = [...cluster.nodes, ...cluster.leaving].find((node) => node.nodeId === form.fields.nodeId)?.name ?? '';
+  const name = [...cluster.nodes, ...cluster.leaving].find((node) => node.nodeId === form.values.nodeId)?.name ?? '';
   return (
     <ChangeDialog
       onClose={onClose}
@@ -35,7 +35,7 @@ export function MembersDialog(props: {
       testId="members-run"
       asksWhy
       confirm={deletes && { name, that: 'its data will be deleted' }}
-      order={form.change}
+      order={form.order}
       preview={{
         button: { label: 'Show the consequences', testId: 'members-show' },
         ask: calls.clusters.previewMembers.call,

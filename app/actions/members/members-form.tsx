@@ -1,18 +1,18 @@
 /** Fields for node, host, data folder and ports, as far as the change needs them. */
-import { useState } from 'react';
 import type { MembersChange } from '../../../electron/contract/members.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { CheckField } from '../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
+import { useForm } from '../../ui/use-form.ts';
 import { folderProblem, portProblem } from '../field-problems.ts';
 import { NodePortFields } from '../port-field.tsx';
 
 const nodeLabels = { add: '', remove: 'Node to remove', replace: 'Node to replace', move: 'Node to move' };
 
 export function MembersFormView({ form, cluster }: { form: MembersForm; cluster: ClusterView }) {
-  const { kind, fields, set } = form;
+  const { kind, values: fields, set } = form;
   const hosts = useHosts();
   const nameOf = (hostId: string) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
   const replaced = kind === 'replace' ? cluster.nodes.find((node) => node.nodeId === fields.nodeId) : undefined;
@@ -21,7 +21,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
   const free = hosts.filter(
     (host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId || node.standing !== 'voter'),
   );
-  const oldFolder = kind === 'replace' && replaced?.hostId === form.fields.hostId ? replaced.dataFolder : undefined;
+  const oldFolder = kind === 'replace' && replaced?.hostId === fields.hostId ? replaced.dataFolder : undefined;
   return (
     <div className="grid gap-3">
       {isAboutNode(kind) && (
@@ -52,8 +52,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       {bringsNode(kind) && free.length > 0 && (
         <SelectField
           label="Host for the new node"
-          value={fields.hostId}
-          onChange={(event) => set({ hostId: event.target.value })}
+          {...form.field('hostId')}
           options={[
             { value: '', label: 'select…' },
             ...free.map((host) => optionOf(host, isOwn(host) ? `, the host of ${replaced?.name}` : '')),
@@ -64,15 +63,14 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
       {bringsNode(kind) && (
         <Fold title="Data directory and ports" testId="more-of-node">
           <div className="grid gap-3">
-            <FolderField form={form} kept={form.fields.isStandardFolder ? undefined : oldFolder} />
-            {oldFolder !== undefined && form.fields.folder === '' && (
+            <FolderField form={form} kept={fields.isStandardFolder ? undefined : oldFolder} />
+            {oldFolder !== undefined && fields.folder === '' && (
               <CheckField
                 label={`Use the default directory instead of ${oldFolder}`}
-                checked={form.fields.isStandardFolder}
-                onChange={(isStandardFolder) => form.set({ isStandardFolder })}
+                {...form.check('isStandardFolder')}
               />
             )}
-            <NodePortFields placeholder="same as other nodes" ports={form.fields} onChange={form.set} />
+            <NodePortFields placeholder="same as other nodes" ports={fields} onChange={form.set} />
           </div>
         </Fold>
       )}
@@ -88,15 +86,13 @@ function optionOf({ hostId, name, address, reachability }: HostView, more: strin
 }
 
 /** `kept`: the folder that an empty field means, if that is not the standard one. */
-function FolderField({ form: { kind, fields, set }, kept }: { form: MembersForm; kept?: string | undefined }) {
+function FolderField({ form, kept }: { form: MembersForm; kept?: string | undefined }) {
   return (
     <TextField
-      label={kind === 'move' ? 'New data directory' : 'Data directory'}
+      label={form.kind === 'move' ? 'New data directory' : 'Data directory'}
       placeholder={kept ?? 'default'}
       hint="An absolute path. The directory must exist."
-      problem={folderProblem(fields.folder)}
-      value={fields.folder}
-      onChange={(event) => set({ folder: event.target.value })}
+      {...form.field('folder')}
     />
   );
 }
@@ -106,29 +102,19 @@ export type MembersKind = MembersChange['kind'];
 const blank = { nodeId: '', hostId: '', folder: '', peerPort: '', clientPort: '', isStandardFolder: false };
 type MembersFields = typeof blank;
 
-interface MembersForm {
-  readonly kind: MembersKind;
-  readonly fields: MembersFields;
-  readonly set: (part: Partial<MembersFields>) => void;
-  /** null: a field is missing or invalid. */
-  readonly change: MembersChange | null;
-}
+type MembersForm = ReturnType<typeof useMembersForm>;
 
 /** The form for a change of members, and the request that it produces. */
-export function useMembersForm(kind: MembersKind, { clusterId, nodes }: ClusterView, nodeId: string): MembersForm {
+export function useMembersForm(kind: MembersKind, { clusterId, nodes }: ClusterView, nodeId: string) {
   const joining = bringsNode(kind) ? nodes.find(({ standing }) => standing !== 'voter') : undefined;
-  const [fields, setFields] = useState({
-    ...blank,
-    nodeId,
-    hostId: joining?.hostId ?? '',
-    folder: joining?.dataFolder ?? '',
+  const initial = { ...blank, nodeId, hostId: joining?.hostId ?? '', folder: joining?.dataFolder ?? '' };
+  const form = useForm(initial, (values, reject) => {
+    reject('folder', folderProblem(values.folder));
+    reject('peerPort', portProblem(values.peerPort));
+    reject('clientPort', portProblem(values.clientPort));
+    return changeOf(kind, clusterId, values);
   });
-  return {
-    kind,
-    fields,
-    set: (part) => setFields((before) => ({ ...before, ...part })),
-    change: changeOf(kind, clusterId, fields),
-  };
+  return { ...form, kind };
 }
 
 /** Whether the change concerns an existing node. */
@@ -143,8 +129,6 @@ function bringsNode(kind: MembersKind): boolean {
 
 function changeOf(kind: MembersKind, clusterId: string, fields: MembersFields): MembersChange | null {
   const { nodeId, hostId, folder, peerPort, clientPort } = fields;
-  const problems = [folderProblem(folder), portProblem(peerPort), portProblem(clientPort)];
-  if (problems.some((problem) => problem !== null)) return null;
   if ((isAboutNode(kind) && nodeId === '') || (bringsNode(kind) && hostId === '')) return null;
   const dataFolder = folder === '' ? null : folder;
   const newNode = { hostId, dataFolder, peerPort: portOf(peerPort), clientPort: portOf(clientPort) };

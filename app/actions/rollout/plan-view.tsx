@@ -62,7 +62,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
                 <Swatch memberSlot={index + 1} />
                 <span className="min-w-0 truncate font-medium">{member.host}</span>
                 <span className="text-xs text-dim">{countOf(plan, member.hostId)}</span>
-                <span className="col-start-2 col-end-4 truncate text-2xs text-faint">
+                <span className="col-start-2 col-end-4 truncate text-xs text-faint">
                   {member.nodeName} · peers {member.peerPort}, clients {member.clientPort}
                 </span>
               </button>
@@ -175,7 +175,7 @@ function StepRow({ step, isOpen, onToggle }: { step: Step; isOpen: boolean; onTo
       />
       <span className={cn('w-13 shrink-0 text-xs font-medium', tones[step.change])}>{step.change}</span>
       <span className="min-w-0 flex-1 font-mono text-xs">{breakable(step.target)}</span>
-      <span className="max-w-[45%] text-right font-mono text-2xs text-faint">
+      <span className="max-w-[45%] text-right font-mono text-xs text-faint">
         {isFolded(step) || step.diff === null ? <span className="font-sans">{whyOf(step)}</span> : step.diff.slice(2)}
       </span>
     </>
@@ -223,7 +223,7 @@ function phasesOf(steps: readonly Step[]): { phase: string; steps: Step[] }[] {
 function DiffLines({ diff, target }: { diff: string; target: string }) {
   return (
     <ScrollRegion label={`Changes to ${target}`} className="max-h-72 overflow-auto bg-panel py-1.5 -outline-offset-2">
-      <pre className="w-max min-w-full font-mono text-2xs leading-[1.6]">
+      <pre className="w-max min-w-full font-mono text-xs leading-[1.6]">
         {diff.split('\n').map((line, at) => (
           <span
             // oxlint-disable-next-line react/no-array-index-key -- lines of a fixed text have no other key

@@ -6,16 +6,11 @@ import { useDialog } from '../../actions/requests.ts';
 import { ExportKeysDialog } from './access/export-keys-dialog.tsx';
 import { RotateDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';
+import { CheckDialog } from './backups/check-dialog.tsx';
 import { RestoreFileDialog } from './backups/restore-dialog.tsx';
-import { VerifyDialog } from './backups/verify-dialog.tsx';
+import { BackupScheduleDialog } from './backups/schedule-card.tsx';
 import { RestartDialog } from './settings/restart-dialog.tsx';
-import {
-  ApplyDialog,
-  BackupScheduleDialog,
-  RecordChangesDialog,
-  SettingsDialog,
-  TimeoutsDialog,
-} from './settings/settings-dialog.tsx';
+import { ApplyDialog, RecordChangesDialog, SettingsDialog, TimeoutsDialog } from './settings/settings-dialog.tsx';
 
 const dialogs = {
   restart: RestartDialog,
@@ -28,7 +23,7 @@ const dialogs = {
   rotate: RotateDialog,
   exportKeys: ExportKeysDialog,
   backup: BackupDialog,
-  verifyBackup: VerifyDialog,
+  verifyBackup: CheckDialog,
   restoreInPlace: RestoreFileDialog,
 };
 

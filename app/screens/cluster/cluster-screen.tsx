@@ -22,7 +22,6 @@ import { LogTab } from './log/log-tab.tsx';
 import { Events } from './nodes/events.tsx';
 import { NodesTab } from './nodes/nodes-tab.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
-import { AlertRules } from './settings/alert-rules.tsx';
 import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
 import { StatusBand } from './status/status-band.tsx';
@@ -92,7 +91,6 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
         {tab === 'drills' && <DrillsTab cluster={cluster} />}
         {tab === 'backups' && <BackupsTab cluster={cluster} />}
         {tab === 'alerts' && <AlertsCard cluster={cluster} />}
-        {tab === 'alerts' && <AlertRules />}
         {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
         {tab === 'settings' && <SettingsTab cluster={cluster} />}
       </div>

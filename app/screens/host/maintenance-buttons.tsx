@@ -1,15 +1,16 @@
 import { useState } from 'react';
 import { turnBounds } from '../../../cluster-node/shared/contract/services/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
+import { readDuration } from '../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
-import { useDuration } from '../../actions/hosts/use-duration.ts';
 import { stepsPreview } from '../../actions/steps-preview.tsx';
 import { useMaintenanceLeft } from '../../live/maintenance.tsx';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
+import { useForm } from '../../ui/use-form.ts';
 
 interface DialogProps {
   readonly host: HostView;
@@ -45,14 +46,19 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
 }
 
 function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
-  const { ms: forMs, field } = useDuration('1h', turnBounds);
+  const form = useForm({ duration: '1h' }, ({ duration }, reject) => {
+    const forMs = readDuration(duration, { ...turnBounds, step: 1 });
+    return typeof forMs === 'number'
+      ? { kind: 'enterMaintenance' as const, hostId, forMs }
+      : reject('duration', forMs.message);
+  });
   return (
     <ChangeDialog
       onClose={onClose}
       title={`Put ${name} into maintenance`}
       verb="Enter maintenance"
       asksWhy
-      order={forMs === undefined ? null : { kind: 'enterMaintenance' as const, hostId, forMs }}
+      order={form.order}
       preview={stepsPreview}
       run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
     >
@@ -68,7 +74,7 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
         label="Duration"
         hint="For example, 30m or 2h. Maintenance ends automatically after this time."
         className="max-w-md"
-        {...field}
+        {...form.field('duration')}
       />
     </ChangeDialog>
   );

@@ -61,7 +61,7 @@ try {
     await picture(page, `cluster-${name.toLowerCase()}`);
   }
   await tab(/^Backups/).click();
-  await page.getByTestId('backup-list').getByRole('button', { name: 'Restore…' }).click();
+  await page.getByTestId('backup-list').getByRole('button', { name: 'Restore this backup…' }).first().click();
   await page.getByTestId('restore-preview').waitFor();
   await picture(page, 'restore');
   await page.keyboard.press('Escape');

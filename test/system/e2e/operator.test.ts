@@ -144,7 +144,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.dialog.getByLabel(/^Reason/).fill('by mistake');
     await here.at('undo-run').click();
     await here.shown(here.at('undo-standing'), /complete: 1 key recreated/);
-    await here.shown(here.at('changes'), /put\s+config\/limits[^]*by mistake/);
+    await here.shown(here.at('changes'), /put\s+config\/limits[^]*by mistake[^]*deleted[^]*Nothing left to undo/);
     await here.button('Revert this undo…').click();
     await here.button('Delete 1 key').click();
     await here.shown(here.at('undo-standing'), /complete: 1 key deleted/);
@@ -215,7 +215,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.at('work-run').click();
     await here.succeeds(here.dialog);
     await here.closeDialog();
-    await here.shown(here.at('audit-card'), /Restart orders/);
+    await here.shown(here.at('shared-card'), /Restart orders/);
     expect(await here.axeFinds()).toEqual([]);
   });
 
@@ -229,7 +229,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       writeFileSync(join(store, name), bytes);
     }
     await here.page.getByRole('link', { name: 'Backups' }).click();
-    await here.at('backup-restore-moment').click();
+    await here.at('backup-restore').click();
+    await here.button('A point in time').click();
     await here.dialog.getByLabel('Location').fill(store);
     await here.button('List periods').click();
     await here.shown(here.dialog.getByRole('list', { name: 'Periods' }), /revisions 1 to 2/);
@@ -244,8 +245,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
 
   it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
     await here.page.getByRole('link', { name: 'Backups and alerts' }).click();
-    await here.button('Schedule…').click();
-    expect(await here.dialog.getByRole('textbox').inputValue()).toBe('6h');
+    await here.at('backup-schedule').click();
+    expect(await here.dialog.getByRole('textbox').first().inputValue()).toBe('6h');
     await here.closeDialog();
     await here.at('backup-take').click();
     await here.shown(here.dialog, /on the computer where Synod runs/);
@@ -258,8 +259,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.shown(here.at('verified'), /The backup is complete/);
     await here.closeDialog();
 
-    await here.shown(here.at('backup-list'), new RegExp(`ago.*${file}`, 's'));
-    await here.at('backup-list').getByRole('button', { name: 'Restore…' }).click();
+    const listed = here.at('backup-list').getByRole('row').filter({ hasText: file });
+    await listed.getByRole('button', { name: 'Restore this backup…' }).click();
     await here.shown(here.at('restore-preview'), /The backup is \d+ s old.*0 keys would change/s);
     expect(await here.at('work-run').isDisabled()).toBe(true);
     await here.dialog.getByLabel(/^Type orders to confirm/).fill('orders');
@@ -268,7 +269,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.succeeds(here.dialog);
     await here.closeDialog();
     await here.shown(here.at('set-aside'), /Generation 1, until/);
-    await here.page.getByRole('region', { name: 'Restore and recovery' }).getByTestId('runbook-link').click();
+    await here.at('restorable').getByTestId('runbook-link').click();
     await here.shown(here.at('runbook'), /synod cluster undo-restore orders/);
     expect(await here.axeFinds()).toEqual([]);
     await here.page.keyboard.press('Escape');
@@ -356,8 +357,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       const link = here.page.getByRole('link', { name: new RegExp(`${name}( |$|\\d$)`) });
       await link.first().click();
       await here.page.getByRole('navigation', { name: `Screens of ${name}`, exact: true }).waitFor();
-      await here.tab('Settings');
-      await here.at('maintain-destroy').click();
+      await here.button(`More actions for ${name}`).click();
+      await here.page.getByRole('menuitem', { name: /^Destroy/ }).click();
       await here.dialog.locator('input:focus').waitFor();
       expect(await here.at('preview-run').isDisabled()).toBe(true);
       await here.page.getByLabel(`Type ${name} to confirm`).fill(name);

@@ -1,5 +1,5 @@
 /** Fields for a new password, a permission and a user's roles. */
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import {
   type AccessState,
   type Permission,
@@ -10,33 +10,25 @@ import {
 import { permissionName, rightNames } from '../../../../electron/contract/access-words.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { keyProblem } from '../data/key-problem.ts';
 
 /** Returns the password, which is null until it is typed twice, and its fields. */
 export function usePassword(): [string | null, ReactNode] {
-  const [first, setFirst] = useState('');
-  const [second, setSecond] = useState('');
-  const problem = first === '' ? null : passwordProblem(first);
+  const form = useForm({ first: '', second: '' }, ({ first, second }, reject) => {
+    if (!first.startsWith(second)) reject('second', 'The passwords do not match.');
+    if (first === '') return null;
+    reject('first', passwordProblem(first));
+    return first === second ? first : null;
+  });
   const secret = { type: 'password', autoComplete: 'new-password' };
   const fields = (
     <div className="grid grid-cols-2 gap-3">
-      <TextField
-        {...secret}
-        label="Password"
-        problem={problem}
-        value={first}
-        onChange={(event) => setFirst(event.target.value)}
-      />
-      <TextField
-        {...secret}
-        label="Repeat the password"
-        problem={first.startsWith(second) ? null : 'The passwords do not match.'}
-        value={second}
-        onChange={(event) => setSecond(event.target.value)}
-      />
+      <TextField {...secret} label="Password" {...form.field('first')} />
+      <TextField {...secret} label="Repeat the password" {...form.field('second')} />
     </div>
   );
-  return [first !== '' && problem === null && first === second ? first : null, fields];
+  return [form.order, fields];
 }
 
 const kinds = [
@@ -48,58 +40,49 @@ const kinds = [
 
 /** Returns the permission and its fields. null: no key is typed. undefined: what is typed is not valid. */
 export function usePermission(): [Permission | null | undefined, ReactNode] {
-  const [right, setRight] = useState<Permission['right']>('readwrite');
-  const [kind, setKind] = useState<(typeof kinds)[number]['value']>('prefix');
-  const [key, setKey] = useState('');
-  const [end, setEnd] = useState('');
+  const initial = {
+    right: 'readwrite' as Permission['right'],
+    kind: 'prefix' as (typeof kinds)[number]['value'],
+    key: '',
+    end: '',
+  };
+  const form = useForm(initial, ({ right, kind, key, end }, reject): Permission => {
+    if (kind === 'all') return { right, scope: { kind: 'prefix', key: '' } };
+    reject('key', keyProblem(key));
+    if (kind === 'range') reject('end', keyProblem(end));
+    return { right, scope: kind === 'range' ? { kind, key, end: end || null } : { kind, key } };
+  });
+  const { kind, key } = form.values;
   const fields = (
     <div className="grid grid-cols-2 gap-3">
       <SelectField
         label="Permission"
-        value={right}
         options={rights.map((value) => ({ value, label: rightNames[value] }))}
-        onChange={({ target }) => setRight(rights.find((one) => one === target.value) ?? right)}
+        {...form.field('right')}
       />
-      <SelectField
-        label="Which keys"
-        value={kind}
-        options={kinds}
-        onChange={({ target }) => setKind(kinds.find(({ value }) => value === target.value)?.value ?? kind)}
-      />
+      <SelectField label="Which keys" options={kinds} {...form.field('kind')} />
       {kind !== 'all' && (
         <TextField
           label={{ prefix: 'Prefix', key: 'Key', range: 'First key' }[kind]}
           placeholder={kind === 'prefix' ? 'app/' : ''}
           className={kind === 'range' ? '[&>input]:font-mono' : 'col-span-2 [&>input]:font-mono'}
-          problem={keyProblem(key)}
-          value={key}
-          onChange={(event) => setKey(event.target.value)}
+          {...form.field('key')}
         />
       )}
       {kind === 'range' && (
-        <TextField
-          label="Ends before"
-          placeholder="no end"
-          className="[&>input]:font-mono"
-          problem={keyProblem(end)}
-          value={end}
-          onChange={(event) => setEnd(event.target.value)}
-        />
+        <TextField label="Ends before" placeholder="no end" className="[&>input]:font-mono" {...form.field('end')} />
       )}
     </div>
   );
-  if (kind === 'all') return [{ right, scope: { kind: 'prefix', key: '' } }, fields];
-  if (key === '') return [null, fields];
-  if (keyProblem(key) !== null || (kind === 'range' && keyProblem(end) !== null)) return [undefined, fields];
-  return [{ right, scope: kind === 'range' ? { kind, key, end: end || null } : { kind, key } }, fields];
+  return [kind !== 'all' && key === '' ? null : (form.order ?? undefined), fields];
 }
 
 export function RoleChoice(props: {
   state: AccessState;
-  chosen: readonly string[];
+  value: readonly string[];
   onChange: (roles: string[]) => void;
 }) {
-  const { chosen } = props;
+  const { value: chosen } = props;
   const roles = [
     ...props.state.roles
       .filter(({ name }) => name !== ROOT)

@@ -11,7 +11,6 @@ import { SourceNotices } from '../data/no-majority.tsx';
 import { every } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
 import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
-import { TrustCard } from './trust-card.tsx';
 import { type Wish, WishDialog } from './wish-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
@@ -31,20 +30,19 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
   const onWish = state === undefined || asKnownBy !== null ? null : (wish: Wish) => setOpen({ wish, state });
   return (
     <div className="grid items-start gap-3.5 min-[1100px]:grid-cols-2">
-      <section aria-label="Authentication" className="surface col-span-full overflow-hidden">
-        <SourceNotices {...{ cluster, asKnownBy, onNode, error }} onAgain={() => void refetch()} />
-        {state === undefined && error === null && <Busy className="h-16 px-4">Reading users and roles…</Busy>}
-        {state !== undefined && <Authentication isEnabled={state.isEnabled} onWish={onWish} />}
-      </section>
-      <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
-        {state !== undefined && <UsersCard {...{ state, onWish }} onCertificate={setCertificateOf} />}
-        {state !== undefined && <RolesCard {...{ state, onWish }} />}
+      <div className="col-span-full grid">
         <ConnectCard cluster={cluster} onCertificate={() => setCertificateOf('')} />
       </div>
       <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
-        <CertificatesCard cluster={cluster} />
-        <TrustCard cluster={cluster} />
+        <section aria-label="Authentication" className="surface overflow-hidden">
+          <SourceNotices {...{ cluster, asKnownBy, onNode, error }} onAgain={() => void refetch()} />
+          {state === undefined && error === null && <Busy className="h-16 px-4">Reading users and roles…</Busy>}
+          {state !== undefined && <Authentication isEnabled={state.isEnabled} onWish={onWish} />}
+        </section>
+        {state !== undefined && <UsersCard {...{ state, onWish }} onCertificate={setCertificateOf} />}
+        {state !== undefined && <RolesCard {...{ state, onWish }} />}
       </div>
+      <CertificatesCard cluster={cluster} />
       {open !== null && (
         <WishDialog {...open} cluster={{ clusterId, clusterName: cluster.name }} onClose={() => setOpen(null)} />
       )}
@@ -61,18 +59,16 @@ function Authentication({ isEnabled, onWish }: { isEnabled: boolean; onWish: ((w
     <div className="flex min-h-16 items-center gap-3 px-4 py-2">
       <Icon aria-hidden className={isEnabled ? 'size-6 shrink-0 text-ok' : 'size-6 shrink-0 text-faint'} />
       <div className="mr-auto">
-        <h2 className="text-base font-semibold" data-testid="auth-state">
+        <h2 className="font-semibold" data-testid="auth-state">
           Authentication is {isEnabled ? 'on' : 'off'}
         </h2>
         <p className="text-dim">
-          {isEnabled
-            ? 'Each client authenticates as a user, with a password or a certificate, and has the permissions of the roles granted to that user.'
-            : 'Every client with a certificate for this cluster has full access. Users and roles have no effect until you turn authentication on.'}
+          {isEnabled ? 'Roles limit what each user may do.' : 'Every client certificate has full access.'}
         </p>
       </div>
       <Button
         needsEngine
-        look={isEnabled ? 'plain' : 'primary'}
+        size="sm"
         disabled={onWish === null}
         data-testid="auth-switch"
         onClick={() => onWish?.({ kind: isEnabled ? 'authDisable' : 'authEnable' })}

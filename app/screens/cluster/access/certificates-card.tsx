@@ -2,23 +2,20 @@
 
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import { formatDuration, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from '../../../../electron/contract/access.ts';
 import { certificateStates } from '../../../../electron/contract/access-words.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { type Columns, certificateColumns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
-import { useAtNow, useNow } from '../../../state/clock.ts';
+import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDate } from '../../../words/format.ts';
+import { Trust } from './trust.tsx';
 
 const replacements = {
   none: null,
@@ -31,62 +28,44 @@ const replacements = {
 };
 
 const authorityKeys = {
-  copied: 'Exports the CA key for another console, encrypted with a passphrase.',
-  onlyHere: (
-    <span className="font-medium text-warn">This computer has the only copy of the CA key. Export a backup copy.</span>
-  ),
+  copied: null,
+  onlyHere: 'This computer has the only copy of the CA key.',
   missing: 'The CA key is not on this computer. Import it from the Fleet menu, or choose Replace to create a new CA.',
 };
 
 export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys } = cluster;
+  const buttons = (
+    <span className="flex gap-1.5">
+      <Button
+        needsEngine
+        size="sm"
+        data-testid="maintain-rotate"
+        onClick={() => openClusterDialog('rotate', clusterId)}
+      >
+        Replace…
+      </Button>
+      <Button
+        needsEngine
+        size="sm"
+        data-testid="maintain-exportKeys"
+        onClick={() => openClusterDialog('exportKeys', clusterId)}
+      >
+        Export the CA key…
+      </Button>
+    </span>
+  );
   return (
-    <Card title="Certificates">
-      <ul>
-        <WorkRow
-          title="Replace certificates"
-          verb="Replace"
-          said={
-            <>
-              <Expiry at={cluster.certificatesExpireAtUnixMs} /> {replacements[keys?.replacement ?? 'none']}
-            </>
-          }
-          testId="maintain-rotate"
-          onClick={() => openClusterDialog('rotate', clusterId)}
-        />
-        <WorkRow
-          title="Export the CA key"
-          verb="Export"
-          said={authorityKeys[keys?.authorityKey ?? 'copied']}
-          testId="maintain-exportKeys"
-          onClick={() => openClusterDialog('exportKeys', clusterId)}
-        />
-      </ul>
-      <div className="mt-2">
-        <CertificateTable cluster={cluster} />
-      </div>
+    <Card title="Certificates" aside={buttons}>
+      <p className="text-warn">
+        {replacements[keys?.replacement ?? 'none']} {authorityKeys[keys?.authorityKey ?? 'copied']}
+      </p>
+      <CertificateTable cluster={cluster} />
+      <Trust cluster={cluster} />
     </Card>
   );
 }
 
-function Expiry({ at }: { at: number | null }) {
-  const now = useNow();
-  if (at === null)
-    return (
-      <>
-        First expiry: <Unknown />
-      </>
-    );
-  const isSoon = at - now < RENEW_CERTIFICATES_BEFORE_MS;
-  return (
-    <span className={isSoon ? 'font-medium text-warn' : undefined}>
-      {at <= now ? 'Expired: ' : isSoon ? 'Expiring soon: ' : 'The next certificate expiry is on '}
-      {formatDate(at)}.
-    </span>
-  );
-}
-
-const YEAR_MS = 365.25 * 86_400_000;
 const tones = {
   valid: 'text-dim',
   endsSoon: 'text-warn',
@@ -104,6 +83,11 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
     perOccasion(occasion, calls.access.certificates.queryOptions({ input: { clusterId } })),
   );
   if (error !== null) return <FailureNote failure={error} />;
+  // A console without the CA key may have no certificate files, but the nodes still report theirs.
+  if (data.length === 0)
+    return (
+      <p>First expiry: {certificatesExpireAtUnixMs === null ? <Unknown /> : formatDate(certificatesExpireAtUnixMs)}</p>
+    );
   return (
     <ScrollRegion label="Certificates and their dates" className="max-h-[28rem] overflow-y-auto -outline-offset-2">
       <Table
@@ -111,8 +95,8 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
         data-testid="certificates"
         rows={data}
         columns={dateColumns}
-        classes={{ certificate: 'w-full max-w-0 truncate', from: 'text-dim' }}
-        figures={['left']}
+        classes={{ certificate: 'w-full max-w-0 truncate' }}
+        figures={['valid until']}
       />
     </ScrollRegion>
   );
@@ -120,20 +104,9 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
 
 const dateColumns: Columns<ListedCertificate, ReactNode> = {
   certificate: (one) => <span title={one.path}>{certificateColumns.certificate(one)}</span>,
-  from: ({ validity }) => validity && formatDate(validity.fromUnixMs),
-  until: ({ validity }) => validity && formatDate(validity.untilUnixMs),
-  left: (one) => (
-    <span className={cn(tones[one.state], one.state !== 'valid' && 'font-medium')}>
-      <Left {...one} />
+  'valid until': ({ state, validity }) => (
+    <span className={tones[state]} title={validity ? `Valid from ${formatDate(validity.fromUnixMs)}` : undefined}>
+      {validity && formatDate(validity.untilUnixMs)} {state !== 'valid' && certificateStates[state]}
     </span>
   ),
 };
-
-function Left({ state, validity }: ListedCertificate) {
-  return useAtNow((now) => {
-    if (validity === null || (state !== 'valid' && state !== 'endsSoon')) return certificateStates[state];
-    const leftMs = validity.untilUnixMs - now;
-    if (leftMs <= 0) return certificateStates.expired;
-    return leftMs < 2 * YEAR_MS ? formatDuration(roughly(leftMs)) : `${(leftMs / YEAR_MS).toFixed(1)} years`;
-  });
-}

@@ -1,6 +1,6 @@
 /** What a client needs to connect: endpoints, and the files of the common certificate or of a user's. */
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { Fragment } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import { type Access, etcdctlCall } from '../../../../electron/contract/client-call.ts';
@@ -13,19 +13,20 @@ import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 
-export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate: () => void }) {
+export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {
   const { clusterId, nodes, keys } = cluster;
   const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
   const { data, error } = useQuery(perOccasion(occasion, calls.clusters.access.queryOptions({ input: { clusterId } })));
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
-  const issue = (
+  const issue = onCertificate && (
     <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
       User certificate…
     </Button>
   );
   return (
-    <Card title="Connect a client" aside={issue} testId="connect" className="[&>header]:items-center">
+    <Card title="Connect a client" aside={issue} testId="connect">
       {/* The endpoints are known without the authority's key. */}
       <Connection access={data ?? { endpoints, tls: null }} />
       <FailureNote failure={error} className="mt-2" />
@@ -35,47 +36,28 @@ export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; 
 
 function Connection({ access }: { access: Access }) {
   const { endpoints, tls } = access;
-  const rows = [
-    ['endpoints', endpoints.join(',')],
-    ...(tls === null
-      ? []
-      : [
-          ['CA', tls.ca],
-          ['certificate', tls.cert],
-          ['key', tls.key],
-        ]),
-  ];
+  const rows = { endpoints: endpoints.join(','), ...(tls && { CA: tls.ca, certificate: tls.cert, key: tls.key }) };
   return (
     <>
-      <dl>
-        {rows.map(([term, value = '']) => (
-          <div key={term} className="flex items-baseline gap-2 border-t border-line">
-            <dt className="w-20 shrink-0 text-xs text-faint">{term}</dt>
-            <dd className="flex min-w-0 flex-1 items-center gap-2">
-              <span
-                data-testid={`connect-${term}`}
-                className="min-w-0 flex-1 py-1 font-mono text-xs [overflow-wrap:anywhere]"
-              >
-                {term === 'endpoints'
-                  ? endpoints.map((one, at) => (
-                      <span key={one} className="inline-block">
-                        {at < endpoints.length - 1 ? `${one},` : one}
-                      </span>
-                    ))
-                  : value}
-              </span>
-              <CopyButton label={`Copy the ${term === 'endpoints' ? term : `path of the ${term}`}`} text={value} />
+      <dl className="grid grid-cols-[5rem_minmax(0,1fr)] items-baseline gap-1">
+        {Object.entries(rows).map(([term, value]) => (
+          <Fragment key={term}>
+            <dt className="text-dim">{term}</dt>
+            <dd data-testid={`connect-${term}`} className="font-mono select-all [overflow-wrap:anywhere]">
+              {value}
             </dd>
-          </div>
+          </Fragment>
         ))}
       </dl>
-      {tls !== null && (
-        <p className="flex items-center gap-2 border-t border-line pt-1 text-xs text-dim">
-          <span className="mr-auto">Any etcd v3 client works. These files are on the computer where Synod runs.</span>
-          <span className="shrink-0">etcdctl command</span>
-          <CopyButton label="Copy an etcdctl command" text={etcdctlCall(access)} />
-        </p>
-      )}
+      <p className="mt-1.5 flex items-center gap-1 border-t border-line pt-1.5 text-dim">
+        <span className="mr-auto">{tls && 'The files are on the computer where Synod runs.'}</span>
+        endpoints <CopyButton label="Copy the endpoints" text={rows.endpoints} />
+        {tls && (
+          <>
+            etcdctl <CopyButton label="Copy an etcdctl command" text={etcdctlCall(access)} />
+          </>
+        )}
+      </p>
     </>
   );
 }
@@ -88,7 +70,8 @@ export function UserCertificateDialog(props: {
   onClose: () => void;
 }) {
   const { cluster, state, onClose } = props;
-  const [user, setUser] = useState(props.user);
+  const form = useForm({ user: props.user });
+  const { user } = form.values;
   const isUnknown = user !== '' && state?.users.every(({ name }) => name !== user) === true;
   return (
     <ChangeDialog
@@ -107,8 +90,7 @@ export function UserCertificateDialog(props: {
       <TextField
         label="User"
         hint="The new certificate files replace this user's earlier files on this computer. Copies of the earlier files stay valid."
-        value={user}
-        onChange={(event) => setUser(event.target.value)}
+        {...form.field('user')}
       />
       {isUnknown && (
         <Sentences

@@ -7,19 +7,21 @@ import { calls } from '../../../state/calls.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
+import { useForm } from '../../../ui/use-form.ts';
 
 /** Exports the CA key. The passphrase is deleted from the form when it is sent. */
 export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
-  const [passphrase, setPassphrase] = useState('');
-  const [again, setAgain] = useState('');
-
   const [isDownloaded, setDownloaded] = useState(false);
   const { clusterId } = cluster;
   // A page cannot see whether a download was cancelled or has failed.
   const noting = useMutation(calls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
-  const problem = passphrase === '' ? null : (passphraseSchema.safeParse(passphrase).error?.issues[0]?.message ?? null);
-  const againProblem = again !== '' && !passphrase.startsWith(again) ? 'the passphrases do not match' : null;
-  const ready = passphrase !== '' && problem === null && passphrase === again;
+  const blank = { passphrase: '', again: '' };
+  const form = useForm(blank, ({ passphrase, again }, reject) => {
+    if (!passphrase.startsWith(again)) reject('again', 'the passphrases do not match');
+    if (passphrase === '') return null;
+    reject('passphrase', passphraseSchema.safeParse(passphrase).error?.issues[0]?.message);
+    return passphrase === again ? { clusterId, passphrase } : null;
+  });
   const download = (sealed: string) => {
     saveFile(`${cluster.name}.keys`, sealed, 'application/octet-stream');
     setDownloaded(true);
@@ -31,10 +33,9 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       description="Export the CA key to back it up or to use it on another console. A console with the CA key can change the cluster's settings and members, and issue certificates. If the cluster has an intermediate CA, the exported file also contains that CA's key."
       verb="Export"
       runsOnEnter
-      order={ready ? { clusterId, passphrase } : null}
+      order={form.order}
       run={(order) => {
-        setPassphrase('');
-        setAgain('');
+        form.set(blank);
         return calls.clusters.exportKeys.call(order);
       }}
       renderResult={(exported) => (
@@ -69,18 +70,9 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
           type="password"
           autoComplete="new-password"
           hint="at least 12 characters; the file is encrypted with it"
-          problem={problem}
-          value={passphrase}
-          onChange={(event) => setPassphrase(event.target.value)}
+          {...form.field('passphrase')}
         />
-        <TextField
-          label="Repeat the passphrase"
-          type="password"
-          autoComplete="new-password"
-          problem={againProblem}
-          value={again}
-          onChange={(event) => setAgain(event.target.value)}
-        />
+        <TextField label="Repeat the passphrase" type="password" autoComplete="new-password" {...form.field('again')} />
       </div>
     </ChangeDialog>
   );

@@ -10,6 +10,7 @@ import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { InTurn } from '../in-turn.tsx';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
@@ -22,11 +23,9 @@ export function RotateDialog(props: ClusterDialogProps) {
 }
 
 function Renew(props: ClusterDialogProps) {
-  const [clients, setClients] = useState(false);
-  const [authority, setAuthority] = useState(
-    props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false,
-  );
-  const [hold, setHold] = useState(false);
+  const isContinued = props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false;
+  const form = useForm({ clients: false, authority: isContinued, hold: false });
+  const { clients, authority, hold } = form.values;
   return (
     <Rotation
       {...props}
@@ -42,25 +41,21 @@ function Renew(props: ClusterDialogProps) {
       <CheckField
         label="Replace the clients' certificates too"
         hint="The old certificates stay valid until they expire."
+        {...form.check('clients')}
         checked={clients || authority}
         disabled={authority}
-        onChange={setClients}
       />
       <CheckField
         label="Replace the CA too"
         hint="Certificates issued by the old CA are refused afterwards, so clients need new certificate files."
         checked={authority}
-        onChange={(checked) => {
-          setAuthority(checked);
-          setHold(checked);
-        }}
+        onChange={(checked) => form.set({ authority: checked, hold: checked })}
       />
       <CheckField
         label="Pause while the old and new CAs are both trusted"
         hint="Distribute the new certificate files to clients during the pause. Then finish the replacement here."
-        checked={hold}
         disabled={!authority}
-        onChange={setHold}
+        {...form.check('hold')}
       />
     </Rotation>
   );
@@ -139,7 +134,6 @@ function Rotation(
   return (
     <ChangeDialog
       {...dialog}
-      description={<span className="font-mono text-xs">{clusterId}</span>}
       asksWhy
       order={{
         ...order,

@@ -1,5 +1,5 @@
 /** The users with their roles, and the roles with their permissions. */
-import { EllipsisVertical, Plus, X } from 'lucide-react';
+import { EllipsisVertical, X } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { type AccessState, ROOT } from '../../../../electron/contract/access.ts';
 import { loginName, permissionName, rightNames, scopeName } from '../../../../electron/contract/access-words.ts';
@@ -23,12 +23,7 @@ const MOST_ROWS = 50;
 export function UsersCard({ state, onWish, onCertificate }: CardProps & { onCertificate: (user: string) => void }) {
   const item = (wish: Wish) => ({ needsEngine: true, disabled: onWish === null, onClick: () => onWish?.(wish) });
   return (
-    <NamedList
-      noun="user"
-      all={state.users}
-      nothing="No users yet. Add a role first, then a user for each client."
-      onAdd={onWish && (() => onWish({ kind: 'userAdd' }))}
-    >
+    <NamedList noun="user" all={state.users} nothing="None." onAdd={onWish && (() => onWish({ kind: 'userAdd' }))}>
       {({ name: user, hasPassword, roles }) => (
         <div className="flex items-center gap-3">
           <div className="min-w-0 flex-1">
@@ -67,7 +62,7 @@ export function RolesCard({ state, onWish }: CardProps) {
     <NamedList
       noun="role"
       all={state.roles}
-      nothing="No roles yet. The role root, which has full access, is built in."
+      nothing="Only the built-in root."
       onAdd={onWish && (() => onWish({ kind: 'roleAdd' }))}
     >
       {({ name: role, permissions }) => (
@@ -128,16 +123,11 @@ function NamedList<Row extends { name: string }>(props: {
   const rows = hasFilter ? all.filter(({ name }) => name.toLowerCase().includes(typed.toLowerCase())) : all;
   const add = (
     <Button needsEngine size="sm" disabled={onAdd === null} data-testid={`${noun}-add`} onClick={() => onAdd?.()}>
-      <Plus aria-hidden className="size-3.5 self-center" /> Add a {noun}…
+      Add a {noun}…
     </Button>
   );
   return (
-    <Card
-      title={noun === 'user' ? 'Users' : 'Roles'}
-      aside={add}
-      testId={`${noun}s`}
-      className="[&>header]:items-center"
-    >
+    <Card title={noun === 'user' ? 'Users' : 'Roles'} aside={add} testId={`${noun}s`}>
       {all.length === 0 && <p className="text-dim">{props.nothing}</p>}
       {hasFilter && (
         <FilterField

@@ -18,6 +18,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Table } from '../../../ui/table.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { formatCount, plural } from '../../../words/format.ts';
 import { RoleChoice, usePassword, usePermission } from './access-fields.tsx';
 
@@ -68,7 +69,8 @@ export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }
 }
 
 function Enable({ state, ...frame }: FormProps) {
-  const [hasPassword, setHasPassword] = useState(false);
+  const form = useForm({ hasPassword: false });
+  const { hasPassword } = form.values;
   const [password, fields] = usePassword();
   return (
     <PreviewedChange
@@ -82,8 +84,7 @@ function Enable({ state, ...frame }: FormProps) {
         <CheckField
           label="Set a password for the new root user"
           hint="Authentication requires a root user, so Synod creates one. If you set no password, root logs in with a certificate, which this console can issue."
-          checked={hasPassword}
-          onChange={setHasPassword}
+          {...form.check('hasPassword')}
         />
       )}
       {hasPassword && fields}
@@ -92,9 +93,8 @@ function Enable({ state, ...frame }: FormProps) {
 }
 
 function AddUser({ state, ...frame }: FormProps) {
-  const [user, setUser] = useState('');
-  const [hasPassword, setHasPassword] = useState(true);
-  const [roles, setRoles] = useState<string[]>([]);
+  const form = useForm({ user: '', hasPassword: true, roles: [] as string[] });
+  const { user, hasPassword, roles } = form.values;
   const [password, fields] = usePassword();
   return (
     <PreviewedChange
@@ -104,15 +104,14 @@ function AddUser({ state, ...frame }: FormProps) {
       change={user === '' ? null : { kind: 'userAdd', user, hasPassword, roles }}
       password={password}
     >
-      <TextField label="Name" maxLength={1024} value={user} onChange={(event) => setUser(event.target.value)} />
+      <TextField label="Name" maxLength={1024} {...form.field('user')} />
       <CheckField
         label="Set a password"
         hint="A user without a password logs in with a certificate, and cannot be given a password later."
-        checked={hasPassword}
-        onChange={setHasPassword}
+        {...form.check('hasPassword')}
       />
       {hasPassword && fields}
-      <RoleChoice state={state} chosen={roles} onChange={setRoles} />
+      <RoleChoice state={state} {...form.choice('roles')} />
     </PreviewedChange>
   );
 }
@@ -129,7 +128,7 @@ function ChangeRoles({ state, user, ...frame }: FormProps & { user: string }) {
       verb="Change"
       change={{ kind: 'userRoles', user, grant, revoke }}
     >
-      <RoleChoice state={state} chosen={roles} onChange={setRoles} />
+      <RoleChoice state={state} value={roles} onChange={setRoles} />
     </PreviewedChange>
   );
 }
@@ -150,7 +149,8 @@ function NewPassword({ user, ...frame }: Frame & { user: string }) {
 }
 
 function AddRole(frame: Frame) {
-  const [role, setRole] = useState('');
+  const form = useForm({ role: '' });
+  const { role } = form.values;
   const [permission, fields] = usePermission();
   const change = { kind: 'roleAdd' as const, role, permissions: permission ? [permission] : [] };
   return (
@@ -160,7 +160,7 @@ function AddRole(frame: Frame) {
       verb="Add"
       change={role === '' || permission === undefined ? null : change}
     >
-      <TextField label="Name" maxLength={1024} value={role} onChange={(event) => setRole(event.target.value)} />
+      <TextField label="Name" maxLength={1024} {...form.field('role')} />
       {fields}
     </PreviewedChange>
   );

@@ -1,4 +1,3 @@
-import { useState } from 'react';
 import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
@@ -8,16 +7,20 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { formatDateTime } from '../../../words/format.ts';
 
 /** `generations`: it saves one of these, which are set aside, in place of the present data. */
 export function BackupDialog(props: { cluster: ClusterView; generations?: number[]; onClose: () => void }) {
   const { cluster, generations, onClose } = props;
   const folder = useFolder();
-  const [named, setFile] = useState(() => fileNameFor(cluster.name));
-  const [force, setForce] = useState(false);
-  const [from, setFrom] = useState(String(generations?.[0] ?? ''));
-  const [keys, setKeys] = useState('');
+  const form = useForm(() => ({
+    named: fileNameFor(cluster.name),
+    force: false,
+    from: String(generations?.[0] ?? ''),
+    keys: '',
+  }));
+  const { named, force, from, keys } = form.values;
   const recipients = recipientsIn(keys);
   const isEncrypted = recipients?.length !== 0;
   const file = isEncrypted && named.endsWith('.backup') ? `${named}.age` : named;
@@ -50,11 +53,10 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
             ? 'The file permissions allow only you to read it. Keep the .backup extension so that the restore dialog lists the file.'
             : `The backup is saved as ${file}.`
         }
+        {...form.field('named')}
         problem={problem}
-        value={named}
-        onChange={(event) => setFile(event.target.value)}
       />
-      {isThere && <CheckField label={`Replace the existing ${file}`} checked={force} onChange={setForce} />}
+      {isThere && <CheckField label={`Replace the existing ${file}`} {...form.check('force')} />}
       <SelectField
         label="Content"
         options={
@@ -66,10 +68,9 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
             })),
           ]
         }
-        value={from}
-        onChange={(event) => setFrom(event.target.value)}
+        {...form.field('from')}
       />
-      <RecipientsField value={keys} onChange={setKeys} />
+      <RecipientsField {...form.field('keys')} />
     </ChangeDialog>
   );
 }

@@ -1,7 +1,9 @@
 /** Restores a cluster in place: what would change, a typed confirmation, then the progress. */
+import { FileArchive } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
 import { OfferKey, SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { Line } from '../../../actions/backup/folder-view.tsx';
 import { ChosenMoment, KindSwitch, MomentPicker, type RestoreKind } from '../../../actions/backup/moment-picker.tsx';
 import { useMoment } from '../../../actions/backup/use-moment.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
@@ -10,18 +12,16 @@ import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Objections } from '../../../ui/objections.tsx';
+import { formatCount, formatDateTime } from '../../../words/format.ts';
+import { useAllBackups } from './use-backups.ts';
 
 /** `file`: the backup that is selected at first. Without it, the source of an unfinished restore is. */
-export function RestoreFileDialog({
-  cluster,
-  onClose,
-  file,
-  first,
-}: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
+export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps & { file?: string }) {
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
   const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
   const isMoment = unfinished?.revision !== undefined;
-  const [kind, setKind] = useState(isMoment ? 'moment' : (first ?? 'backup'));
+  const prefersMoment = file === undefined && unfinished === null && cluster.backups?.isLogSent;
+  const [kind, setKind] = useState<RestoreKind>(isMoment || prefersMoment ? 'moment' : 'backup');
   const chosen = useBackupSource(isMoment ? undefined : (file ?? unfinished?.file));
   const moment = useMoment({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
   const { picked } = chosen;
@@ -37,7 +37,12 @@ export function RestoreFileDialog({
     >
       {!isChosen && <KindSwitch value={kind} onChange={setKind} />}
       {kind === 'moment' && (isChosen ? <ChosenMoment source={moment} /> : <MomentPicker source={moment} />)}
-      {kind === 'backup' && picked === null && <SourcePicker source={chosen} />}
+      {kind === 'backup' && picked === null && (
+        <>
+          <ListedBackups cluster={cluster} onPick={(from) => chosen.pick({ from })} />
+          <SourcePicker source={chosen} />
+        </>
+      )}
       {kind === 'backup' && picked !== null && (
         <>
           <p className="flex items-center gap-3">
@@ -50,6 +55,22 @@ export function RestoreFileDialog({
         </>
       )}
     </RestoreDialog>
+  );
+}
+
+function ListedBackups({ cluster, onPick }: Pick<ClusterDialogProps, 'cluster'> & { onPick: (file: string) => void }) {
+  const usable = useAllBackups(cluster).backups.filter(({ defect }) => defect === null);
+  return (
+    <ul
+      className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg empty:hidden"
+      aria-label={`Backups of ${cluster.name}`}
+    >
+      {usable.map(({ file, createdAtUnixMs, revision }) => (
+        <Line key={file} icon={FileArchive} aside={`revision ${formatCount(revision)}`} onClick={() => onPick(file)}>
+          {formatDateTime(createdAtUnixMs)}
+        </Line>
+      ))}
+    </ul>
   );
 }
 

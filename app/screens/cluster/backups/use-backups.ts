@@ -1,6 +1,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeBackupSettings } from '../../../../electron/contract/scheduled-backups.ts';
+import { describeCopies, describeBackupSettings } from '../../../../electron/contract/scheduled-backups.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 
@@ -39,4 +39,32 @@ export function useBackups(clusterId: string) {
     refetchInterval: LOOK_AGAIN_MS,
   });
   return useQuery(perOccasion(ended?.operationId ?? '', options));
+}
+
+/** Scheduled and manual backups in one list, newest first. `file` is the name or path by which the engine opens one. */
+export function useAllBackups(cluster: ClusterView) {
+  const scheduled = useScheduled(cluster);
+  const manual = useBackups(cluster.clusterId);
+  const backups = [
+    ...(scheduled.data?.backups ?? []).map((one) => ({
+      ...one,
+      file: one.name,
+      location: describeCopies(one),
+      note: one.isEncrypted && 'encrypted',
+      defect: null,
+    })),
+    ...(manual.data ?? []).map((one) => ({
+      ...one,
+      file: one.path,
+      location: one.path,
+      note: one.isKnownOnly && `local data of ${one.nodeName}`,
+      defect: one.isCutOff ? 'truncated' : one.isThere ? null : 'file missing',
+    })),
+  ].sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs);
+  return {
+    backups,
+    unknown: scheduled.data?.unknown ?? [],
+    isLoading: scheduled.isLoading || manual.isLoading,
+    error: scheduled.error ?? manual.error,
+  };
 }

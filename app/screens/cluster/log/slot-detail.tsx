@@ -228,7 +228,7 @@ function Bytes({ bytes, label }: { bytes: ShownBytes; label: string }) {
       >
         <pre className="font-mono text-xs break-all whitespace-pre-wrap">{inForm(bytes)}</pre>
       </ScrollRegion>
-      <p className="mt-0.5 text-2xs text-faint">
+      <p className="mt-0.5 text-xs text-faint">
         {plural(bytes.byteCount, 'byte')}
         {bytes.form === 'hex' && ', in hexadecimal'}
         {shown < bytes.byteCount && `, the first ${formatCount(shown)} shown`}

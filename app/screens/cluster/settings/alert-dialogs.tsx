@@ -1,4 +1,5 @@
-import { type ChangeEvent, type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
+import type { ZodSafeParseResult } from 'zod';
 import { webhookFormats } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertAfterBounds } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import { type AlertsView, formatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
@@ -18,6 +19,7 @@ import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { AreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
+import { type Reject, useForm } from '../../../ui/use-form.ts';
 
 /** `change` null: an input is missing or wrong. */
 export function AlertChangeDialog(
@@ -37,17 +39,15 @@ export function AlertChangeDialog(
 }
 
 export function SilenceDialog(props: ClusterDialogProps) {
-  const [duration, setDuration] = useState('1h');
-  const [hostId, setHostId] = useState('');
-  const forMs = readDuration(duration, { ...silenceBounds, step: 1 });
+  const form = useForm({ duration: '1h', hostId: '' }, ({ duration, hostId }, reject): AlertChange | null => {
+    const forMs = readDuration(duration, { ...silenceBounds, step: 1 });
+    return typeof forMs === 'number'
+      ? { kind: 'silence', forMs, hostId: hostId || null }
+      : reject('duration', forMs.message);
+  });
   const nodes = props.cluster.nodes.map((node) => ({ value: node.hostId, label: `${node.name} and its host` }));
   return (
-    <AlertChangeDialog
-      {...props}
-      title={`Silence alerts of ${props.cluster.name}`}
-      verb="Silence"
-      change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
-    >
+    <AlertChangeDialog {...props} title={`Silence alerts of ${props.cluster.name}`} verb="Silence" change={form.order}>
       <p>
         When the silence ends, alerts are sent for any remaining problems. If you silence only one host, alerts about a
         cluster outage are still sent.
@@ -55,46 +55,32 @@ export function SilenceDialog(props: ClusterDialogProps) {
       <SelectField
         label="Alerts about"
         options={[{ value: '', label: 'Everything' }, ...nodes]}
-        value={hostId}
-        onChange={(event) => setHostId(event.target.value)}
+        {...form.field('hostId')}
       />
-      <TextField
-        label="Duration"
-        hint="such as 30m or 2h"
-        problem={typeof forMs === 'number' ? null : forMs.message}
-        value={duration}
-        onChange={(event) => setDuration(event.target.value)}
-      />
+      <TextField label="Duration" hint="such as 30m or 2h" {...form.field('duration')} />
     </AlertChangeDialog>
   );
 }
 
 export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & { alerts: AlertsView }) {
-  const [after, setAfter] = useState(`${alerts.afterMs / 1000}s`);
-  const [url, setUrl] = useState(alerts.consoleUrl ?? '');
-  const afterMs = readDuration(after, { ...alertAfterBounds, step: 1 });
-  const consoleUrl = url.trim() || null;
-  const problem = consoleUrl === null ? undefined : consoleUrlSchema.safeParse(consoleUrl).error?.issues[0]?.message;
+  const initial = { after: `${alerts.afterMs / 1000}s`, url: alerts.consoleUrl ?? '' };
+  const form = useForm(initial, ({ after, url }, reject): AlertChange | null => {
+    const consoleUrl = url.trim() || null;
+    reject('url', consoleUrl && consoleUrlSchema.safeParse(consoleUrl).error?.issues[0]?.message);
+    const afterMs = readDuration(after, { ...alertAfterBounds, step: 1 });
+    return typeof afterMs === 'number' ? { kind: 'configure', afterMs, consoleUrl } : reject('after', afterMs.message);
+  });
   return (
-    <AlertChangeDialog
-      {...props}
-      title={`Alert settings for ${props.cluster.name}`}
-      verb="Change"
-      change={typeof afterMs === 'number' && problem === undefined ? { kind: 'configure', afterMs, consoleUrl } : null}
-    >
+    <AlertChangeDialog {...props} title={`Alert settings for ${props.cluster.name}`} verb="Change" change={form.order}>
       <TextField
         label="Report a problem after"
         hint="To allow for restarts, a node must be down six times as long: if you enter 10s, it is reported after 60s."
-        problem={typeof afterMs === 'number' ? null : afterMs.message}
-        value={after}
-        onChange={(event) => setAfter(event.target.value)}
+        {...form.field('after')}
       />
       <TextField
         label="URL of the web console"
         hint="Alerts link to this address. If you leave the address empty, alerts link to the desktop application."
-        problem={problem}
-        value={url}
-        onChange={(event) => setUrl(event.target.value)}
+        {...form.field('url')}
       />
     </AlertChangeDialog>
   );
@@ -125,38 +111,30 @@ const formats = [
 const empty = { name: '', url: '', token: '', header: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
 
 export function AddReceiverDialog(props: ClusterDialogProps) {
-  const [kind, setKind] = useState<Kind>('alertmanager');
-  const [typed, setTyped] = useState(empty);
-  const [format, setFormat] = useState('');
-  const given = Object.entries(typed).map(([name, text]) => [
-    name,
-    (name === 'password' ? text : text.trim()) || undefined,
-  ]);
-  const parsed = newReceiverSchema.safeParse({
-    ...Object.fromEntries(given),
-    kind,
-    to: [typed.to],
-    ...(kind === 'webhook' && format && { format }),
+  const form = useForm({ ...empty, kind: 'alertmanager' as Kind, format: '' }, (values, reject) => {
+    const { format, password, to, ...texts } = values;
+    const parsed = newReceiverSchema.safeParse({
+      ...Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.trim() || undefined])),
+      password: password || undefined,
+      to: [to],
+      ...(values.kind === 'webhook' && format && { format }),
+    });
+    return dataOf(parsed, values, reject);
   });
-  const field = (name: keyof typeof empty) => ({
-    value: typed[name],
-    problem: typed[name] === '' ? null : parsed.error?.issues.find(({ path }) => path[0] === name)?.message,
-    onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
-      setTyped({ ...typed, [name]: target.value }),
-  });
+  const { field, order: receiver } = form;
+  const { kind } = form.values;
   return (
     <AlertChangeDialog
       {...props}
       title={`Add a receiver to ${props.cluster.name}`}
       verb="Add"
-      change={parsed.success ? { kind: 'add', receiver: parsed.data } : null}
+      change={receiver && { kind: 'add', receiver }}
     >
       <div>
         <Segmented
           label="Kind"
-          value={kind}
           options={receiverKinds.map((value) => ({ value, label: kindLabels[value] }))}
-          onChange={setKind}
+          {...form.choice('kind')}
         />
       </div>
       <p>{meanings[kind]}</p>
@@ -180,14 +158,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
           <TextField label="Header for the token" hint="leave empty to send a bearer token" {...field('header')} />
         </div>
       )}
-      {kind === 'webhook' && (
-        <SelectField
-          label="Format"
-          options={formats}
-          value={format}
-          onChange={({ target }) => setFormat(target.value)}
-        />
-      )}
+      {kind === 'webhook' && <SelectField label="Format" options={formats} {...form.field('format')} />}
       <TextField label="Name" placeholder={kind} {...field('name')} />
       <AreaField
         label="Custom CA"
@@ -202,19 +173,19 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
 export function ProxyDialog(props: ClusterDialogProps) {
   const { proxy: present, name } = props.cluster;
   const { url = '', user = '', except = [] } = present ?? {};
-  const [typed, setTyped] = useState({ url, user, except: except.join(', '), password: '' });
-  const parsed = newProxySchema.safeParse({
-    url: typed.url,
-    except: exceptionsIn(typed.except),
-    user: typed.user.trim() || undefined,
-    password: typed.password || undefined,
+  const {
+    values: typed,
+    field,
+    order,
+  } = useForm({ url, user, except: except.join(', '), password: '' }, (values, reject) => {
+    const login = { user: values.user.trim() || undefined, password: values.password || undefined };
+    return dataOf(
+      newProxySchema.safeParse({ url: values.url, except: exceptionsIn(values.except), ...login }),
+      values,
+      reject,
+    );
   });
-  const field = (key: keyof typeof typed) => ({
-    value: typed[key],
-    problem: typed[key] === '' ? null : parsed.error?.issues.find(({ path }) => path[0] === key)?.message,
-    onChange: ({ target }: ChangeEvent<HTMLInputElement>) => setTyped({ ...typed, [key]: target.value }),
-  });
-  const proxy = present && typed.url.trim() === '' ? null : parsed.data;
+  const proxy = present && typed.url.trim() === '' ? null : (order ?? undefined);
   const keepsPassword = user !== '' && typed.url === url && typed.user === user;
   return (
     <AlertChangeDialog
@@ -240,4 +211,13 @@ export function ProxyDialog(props: ClusterDialogProps) {
       </div>
     </AlertChangeDialog>
   );
+}
+
+/** Shows each issue at the field of the same name, unless that field is still empty. */
+function dataOf<Values, Data>(parsed: ZodSafeParseResult<Data>, values: Values, reject: Reject<Values>): Data | null {
+  for (const { path, message } of parsed.error?.issues ?? []) {
+    const name = path[0] as keyof Values;
+    if (values[name] !== '') reject(name, message);
+  }
+  return parsed.data ?? null;
 }

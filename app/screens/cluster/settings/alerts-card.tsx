@@ -1,5 +1,5 @@
 /** Where the nodes send alerts, what fires now, and the ways to change that. */
-import { useMutation } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
@@ -41,9 +41,10 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
     <Card
       title="Alerts"
       testId="alerts-card"
+      help={<Rules />}
       aside={
         <span className="flex items-center gap-2">
-          {hasReceivers && `sent once a problem lasts ${formatDuration(alerts.afterMs)}`}
+          {hasReceivers && `sent after ${formatDuration(alerts.afterMs)}`}
           {hasReceivers && opens('Change…', { dialog: 'settings' })}
           {hasReceivers && opens('Silence…', { dialog: 'silence' })}
           {opens('Add a receiver…', { dialog: 'add' })}
@@ -51,10 +52,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
       }
     >
       {!hasReceivers && (
-        <p className="text-dim">
-          You are currently notified of problems only while a console is running. To have the nodes send alerts at any
-          time, add a receiver: Alertmanager, a chat tool or an email address.
-        </p>
+        <p className="text-dim">Without a receiver, you are notified only while a console is running.</p>
       )}
       <ul>
         {alerts?.firing?.map(({ key, level, title, sinceUnixMs, isSilenced }) => (
@@ -107,6 +105,24 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
         </AlertChangeDialog>
       )}
     </Card>
+  );
+}
+
+function Rules() {
+  const { data: rules = [], error } = useQuery(calls.alerts.rules.queryOptions());
+  return (
+    <>
+      <p className="font-medium">The nodes alert every receiver by these built-in rules:</p>
+      <FailureNote failure={error} />
+      <ul className="list-disc pl-4">
+        {rules.map(({ text, severity }) => (
+          <li key={text}>
+            {text}
+            {severity === 'critical' && ' (critical)'}
+          </li>
+        ))}
+      </ul>
+    </>
   );
 }
 

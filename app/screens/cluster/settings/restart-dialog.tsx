@@ -11,7 +11,6 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
     <ChangeDialog
       onClose={onClose}
       title={`Restart the nodes of ${name} one by one`}
-      description={<span className="font-mono text-xs">{clusterId}</span>}
       verb="Restart the nodes"
       asksWhy
       order={{ kind: 'restart' as const, clusterId, consent: consentToRestarts(cluster) }}

@@ -13,6 +13,7 @@ import { settingsChangeOf, SettingsFields, type TypedSettings } from '../../../a
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 
 export function SettingsDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<TypedSettings>({});
@@ -20,17 +21,6 @@ export function SettingsDialog(props: ClusterDialogProps) {
   return (
     <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={settings && { settings }}>
       <SettingsFields before={props.cluster.settings ?? {}} typed={typed} onChange={setTyped} />
-    </SaveThenApply>
-  );
-}
-
-export function BackupScheduleDialog(props: ClusterDialogProps) {
-  const { name, settings: before = {} } = props.cluster;
-  const [typed, setTyped] = useState<TypedSettings>(before.backupEveryMs === undefined ? { backupEveryMs: '6h' } : {});
-  const settings = settingsChangeOf(typed);
-  return (
-    <SaveThenApply {...props} title={`How often to back up ${name}`} change={settings && { settings }}>
-      <SettingsFields names={['backupEveryMs']} before={before} typed={typed} onChange={setTyped} />
     </SaveThenApply>
   );
 }
@@ -96,32 +86,27 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
 }
 
 export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
-  const [heartbeat, setHeartbeat] = useState(String(cluster.heartbeatMs));
-  const [election, setElection] = useState(String(cluster.electionTimeoutMs));
-  const heartbeatMs = readDuration(heartbeat, { bare: 'ms', ...timeoutBounds.heartbeatMs, step: 1 });
-  const { min, max } = timeoutBounds.electionTimeoutMs;
-  const leastMs = Math.max(min, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
-  const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max, step: 1 });
-  const isValid = typeof heartbeatMs === 'number' && typeof electionTimeoutMs === 'number';
+  const initial = { heartbeat: String(cluster.heartbeatMs), election: String(cluster.electionTimeoutMs) };
+  const form = useForm(initial, ({ heartbeat, election }, reject) => {
+    const heartbeatMs = readDuration(heartbeat, { bare: 'ms', ...timeoutBounds.heartbeatMs, step: 1 });
+    if (typeof heartbeatMs !== 'number') return reject('heartbeat', heartbeatMs.message);
+    const { min, max } = timeoutBounds.electionTimeoutMs;
+    const timeout = readDuration(election, { bare: 'ms', min: Math.max(min, 3 * heartbeatMs), max, step: 1 });
+    return typeof timeout === 'number'
+      ? { heartbeatMs, electionTimeoutMs: timeout }
+      : reject('election', timeout.message);
+  });
   return (
-    <SaveThenApply
-      {...{ cluster, onClose }}
-      title={`Timeouts of ${cluster.name}`}
-      change={isValid ? { heartbeatMs, electionTimeoutMs } : null}
-    >
+    <SaveThenApply {...{ cluster, onClose }} title={`Timeouts of ${cluster.name}`} change={form.order}>
       <TextField
         label="Heartbeat, ms"
         hint="how often the leader contacts the other nodes"
-        problem={typeof heartbeatMs === 'number' ? null : heartbeatMs.message}
-        value={heartbeat}
-        onChange={(event) => setHeartbeat(event.target.value)}
+        {...form.field('heartbeat')}
       />
       <TextField
         label="Election timeout, ms"
         hint="how long the leader may be silent before the others elect a new leader; at least three heartbeats"
-        problem={typeof electionTimeoutMs === 'number' ? null : electionTimeoutMs.message}
-        value={election}
-        onChange={(event) => setElection(event.target.value)}
+        {...form.field('election')}
       />
     </SaveThenApply>
   );

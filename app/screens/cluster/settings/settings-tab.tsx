@@ -1,92 +1,110 @@
-/** A cluster's settings,  its audit, and apart from these its end. */
+/** The settings of a cluster, and its restart. Each opens a dialog first. */
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { AuditTable } from '../../../actions/audit/audit-table.tsx';
-import { useAudit } from '../../../actions/audit/use-audit.ts';
-import { ask } from '../../../actions/requests.ts';
+import { describeProxy } from '../../../../electron/contract/proxy.ts';
+import { notAppliedOf, settingTexts } from '../../../../electron/contract/settings.ts';
+import { ask, openClusterDialog } from '../../../actions/requests.ts';
+import { NotApplied } from '../../../actions/rollout/apply.tsx';
 import { fleet } from '../../../live/fleet.ts';
-import { formatRoute } from '../../../route/route.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { FailureNote } from '../../../ui/failure-note.tsx';
-import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
-import { Maintenance } from './maintenance.tsx';
-import { SharedCard } from './shared-card.tsx';
+import { ProxyDialog } from './alert-dialogs.tsx';
+import { SharedRecordView } from './shared-record.tsx';
+
+const NO_WAY_BACK =
+  'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
-  const { clusterId } = cluster;
+  const [isProxyOpen, setProxyOpen] = useState(false);
+  const { clusterId, lastApplied: applied = cluster } = cluster;
+  const notApplied = notAppliedOf(cluster);
+  // Without the key of the other authority, a replacement can only be finished.
+  const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
+  const mayAbandon =
+    cluster.lifecycle === 'destroying'
+      ? cluster.remedies?.some(({ kind }) => kind === 'abandonChange')
+      : !cluster.isBehind && cluster.unfinished.length > (mustFinish ? 1 : 0);
+  const hasLargeWrites = cluster.nodes.some(({ sample }) => sample?.hasLargeWrites);
+  const release = useStore(fleet, (value) => value?.engineVersion);
+  const buttons = (
+    <span className="flex gap-1.5">
+      <Button
+        needsEngine
+        size="sm"
+        data-testid="apply-open"
+        title={`Compares the hosts with the saved configuration. The plan also upgrades the nodes to ${release}.`}
+        onClick={() => openClusterDialog('apply', clusterId)}
+      >
+        Plan and upgrade…
+      </Button>
+      <Button needsEngine size="sm" data-testid="maintain-file" onClick={() => openClusterDialog('file', clusterId)}>
+        Cluster file…
+      </Button>
+      <Button
+        needsEngine
+        size="sm"
+        data-testid="maintain-restart"
+        onClick={() => openClusterDialog('restart', clusterId)}
+      >
+        Restart nodes…
+      </Button>
+    </span>
+  );
   return (
     <>
-      <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">
-        <Maintenance cluster={cluster} />
-        <div className="grid gap-3.5">
-          <UpgradeCard />
-          <SharedCard cluster={cluster} />
-        </div>
-      </div>
-      <AuditCard cluster={cluster} />
-      <Card title="Destroy" aside="cannot be undone" className="mt-6 border-edge">
+      <Card title="Configuration">
+        {notApplied.length > 0 && <NotApplied clusterId={clusterId} what={notApplied.join(', ')} />}
         <ul>
+          {mayAbandon && (
+            <WorkRow
+              title="Unfinished"
+              verb="Abandon"
+              said={<span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span>}
+              testId="maintain-abandon"
+              onClick={() => ask({ kind: 'abandon', clusterId })}
+            />
+          )}
           <WorkRow
-            title={`Destroy ${cluster.name}`}
-            verb="Destroy"
-            danger
-            said="Removes the nodes and all data from the hosts, and checks that nothing is left."
-            testId="maintain-destroy"
-            onClick={() => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' })}
+            title="General"
+            verb="Change"
+            said={
+              <>
+                <dl className="max-w-4xl columns-2xs gap-10">
+                  {Object.values(settingTexts).map(({ label, meaning, show }) => (
+                    <div key={label} title={meaning} className="flex justify-between gap-3 pb-1">
+                      <dt>{label}</dt>
+                      <dd className="text-text">{show(applied.settings ?? {})}</dd>
+                    </div>
+                  ))}
+                </dl>
+                {hasLargeWrites && <span className="block">{NO_WAY_BACK}</span>}
+              </>
+            }
+            testId="maintain-settings"
+            onClick={() => openClusterDialog('settings', clusterId)}
+          />
+          <WorkRow
+            title="Timeouts"
+            verb="Change"
+            said={`Heartbeat ${applied.heartbeatMs} ms, election ${applied.electionTimeoutMs} ms`}
+            testId="maintain-timeouts"
+            onClick={() => openClusterDialog('timeouts', clusterId)}
+          />
+          <WorkRow
+            title="Proxy"
+            verb="Change"
+            said={cluster.proxy ? describeProxy(cluster.proxy) : 'None'}
+            testId="maintain-proxy"
+            onClick={() => setProxyOpen(true)}
           />
         </ul>
+        {isProxyOpen && <ProxyDialog cluster={cluster} onClose={() => setProxyOpen(false)} />}
+      </Card>
+      <Card title="Maintenance" aside={buttons} testId="shared-card">
+        <SharedRecordView cluster={cluster} />
       </Card>
     </>
-  );
-}
-
-const MOST = 200;
-const AT_FIRST = 8;
-
-/** The audit of this cluster: who changed it, when and why, with all commands. */
-function AuditCard({ cluster }: { cluster: ClusterView }) {
-  const { data: last = null, error: failure } = useAudit({ limit: MOST, cluster: cluster.name });
-  const [all, setAll] = useState(false);
-  // The audit knows clusters by name, and an earlier one may have had this name.
-  const entries = (last ?? []).filter(
-    (entry) => (entry.endedAtUnixMs ?? entry.startedAtUnixMs) >= cluster.createdAtUnixMs,
-  );
-  const aside = (
-    <a href={formatRoute({ screen: 'audit' })} className="text-accent hover:underline">
-      fleet audit log
-    </a>
-  );
-  return (
-    <Card title="Audit" aside={aside} testId="audit-card">
-      <FailureNote failure={failure} />
-      {last !== null && entries.length === 0 && (
-        <p className="text-dim">This console has not changed the cluster yet.</p>
-      )}
-      {entries.length > 0 && <AuditTable entries={all ? entries : entries.slice(0, AT_FIRST)} />}
-      {entries.length > AT_FIRST && (
-        <Button look="ghost" size="sm" className="-ml-2" onClick={() => setAll(!all)}>
-          {all ? 'Show fewer' : `Show all ${entries.length}`}
-        </Button>
-      )}
-    </Card>
-  );
-}
-
-/** An upgrade is a plan like any other, so this only says where it is. */
-function UpgradeCard() {
-  const release = useStore(fleet, (value) => value?.engineVersion);
-  return (
-    <Card title="Upgrade" aside={<RunbookLink runbook="upgrade-gone-wrong" isShort />}>
-      <p>
-        This console comes with node release <span className="font-mono text-xs">{release}</span>.{' '}
-        <span className="text-dim">
-          To upgrade nodes that run a different release, click Review next to Plan, then apply the plan. The nodes are
-          upgraded one by one.
-        </span>
-      </p>
-    </Card>
   );
 }

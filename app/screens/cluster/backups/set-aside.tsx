@@ -7,15 +7,14 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
-import { Busy } from '../../../ui/busy.tsx';
-import { Card } from '../../../ui/card.tsx';
+import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import { BackupDialog } from './backup-dialog.tsx';
 import { GoBackDialog } from './restore-dialog.tsx';
 
-export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
+export function SetAside({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [open, setOpen] = useState<number | 'delete' | 'save' | null>(null);
   const ended = useOperations().filter((one) => one.clusterId === clusterId && !isRunning(one));
@@ -27,16 +26,21 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
     ),
   );
   const generations = found?.generations ?? [];
+  const numbers = generations.map(({ generation }) => generation);
   const onClose = () => setOpen(null);
   return (
-    <Card title="Data set aside" aside="data from before a restore or recovery, kept on the hosts" testId="set-aside">
+    <div data-testid="set-aside">
       <FailureNote failure={failure} />
-      {found === null && failure === null && <Busy>Querying the hosts…</Busy>}
-      {found?.generations.length === 0 && (
-        <p className="py-2 text-dim">
-          No data from before a restore or recovery was found. When you restore a backup into this cluster, the data
-          that it replaces is kept and listed here.
-        </p>
+      {generations.length > 0 && (
+        <div className="mt-3 flex items-center gap-1.5 border-t border-line pt-2">
+          <h3 className="mr-auto font-semibold">Data set aside by a restore or recovery</h3>
+          <Button needsEngine size="sm" data-testid="set-aside-save" onClick={() => setOpen('save')}>
+            Save…
+          </Button>
+          <Button needsEngine size="sm" look="danger" data-testid="set-aside-delete" onClick={() => setOpen('delete')}>
+            Delete…
+          </Button>
+        </div>
       )}
       <ul>
         {generations.map(({ generation, untilUnixMs, hasServed, copies }) => (
@@ -49,45 +53,16 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             onClick={() => setOpen(generation)}
           />
         ))}
-        {generations.length > 0 && (
-          <WorkRow
-            title="Save as a backup"
-            verb="Save"
-            said="Saves the data from before a restore or recovery to a backup file on this computer. The cluster keeps running."
-            testId="set-aside-save"
-            onClick={() => setOpen('save')}
-          />
-        )}
-        {generations.length > 0 && (
-          <WorkRow
-            title="Delete all set-aside data"
-            verb="Delete"
-            danger
-            said="Frees disk space, but you can no longer roll back. Data on former members of the cluster is not deleted."
-            testId="set-aside-delete"
-            onClick={() => setOpen('delete')}
-          />
-        )}
       </ul>
       {found !== null && found.unknownOn.length > 0 && (
-        <p className="text-xs text-unknown">Could not check {listed(found.unknownOn)}: no response.</p>
+        <p className="text-xs text-unknown">
+          Could not check {listed(found.unknownOn)} for set-aside data: no response.
+        </p>
       )}
       {typeof open === 'number' && <GoBackDialog cluster={cluster} generation={open} onClose={onClose} />}
-      {open === 'save' && (
-        <BackupDialog
-          cluster={cluster}
-          generations={generations.map(({ generation }) => generation)}
-          onClose={onClose}
-        />
-      )}
-      {open === 'delete' && (
-        <DeleteDialog
-          cluster={cluster}
-          generations={generations.map(({ generation }) => generation)}
-          onClose={onClose}
-        />
-      )}
-    </Card>
+      {open === 'save' && <BackupDialog cluster={cluster} generations={numbers} onClose={onClose} />}
+      {open === 'delete' && <DeleteDialog cluster={cluster} generations={numbers} onClose={onClose} />}
+    </div>
   );
 }
 
@@ -99,7 +74,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
     <ChangeDialog
       onClose={props.onClose}
       title={`Delete the data that was set aside in ${name}`}
-      description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data."
+      description="The current data is kept, and the cluster keeps running. You cannot roll back to the deleted data. Data on former members is not deleted."
       verb="Delete"
       look="dangerSolid"
       confirm={{ name, that: 'the data kept for rollback will be deleted' }}

@@ -9,33 +9,41 @@ import { InOrder } from '../../../actions/in-order.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
-import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { WorkRow } from '../../../ui/work-row.tsx';
+import { useForm } from '../../../ui/use-form.ts';
 import { formatDate } from '../../../words/format.ts';
 
 /** Commands and other dialogs change it too. It is read from this computer's files. */
 const AGAIN_MS = 3000;
 
-export function TrustCard({ cluster }: { cluster: ClusterView }) {
+export function Trust({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [wish, setWish] = useState<TrustWish | null>(null);
   const { data, error } = useQuery(
     calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }),
   );
   return (
-    <Card title="Trust" testId="trust">
+    <div data-testid="trust">
+      <div className="flex items-center gap-1.5 border-t border-line py-2">
+        <h3 className="mr-auto font-semibold">Trust</h3>
+        <Button needsEngine size="sm" data-testid="client-ca-add" onClick={() => setWish('addClientCa')}>
+          Add a CA…
+        </Button>
+        <Button needsEngine size="sm" data-testid="revoke-certificate" onClick={() => setWish('revoke')}>
+          Revoke a certificate…
+        </Button>
+      </div>
       <FailureNote failure={error} />
-      {data !== undefined && <Trust {...data} onWish={setWish} />}
+      {data !== undefined && <TrustList {...data} onWish={setWish} />}
       {wish !== null && <TrustDialog {...{ cluster, wish }} onClose={() => setWish(null)} />}
-    </Card>
+    </div>
   );
 }
 
-function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWish: (wish: TrustWish) => void }) {
+function TrustList({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWish: (wish: TrustWish) => void }) {
   const button = (verb: string, what: string, wish: TrustWish) => (
     <Button needsEngine size="sm" look="ghost" aria-label={`${verb} ${what}`} onClick={() => onWish(wish)}>
       {verb}…
@@ -43,10 +51,9 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
   );
   return (
     <>
-      <p className="pb-2 text-xs text-dim [overflow-wrap:anywhere]">
-        {ca === null
-          ? "Clients verify the nodes with the cluster's own CA."
-          : `Clients verify the nodes with the root CA ${ca.root} and the intermediate CA ${ca.subject}. This chain is valid until ${formatDate(ca.untilUnixMs)}.`}
+      <p className="pb-2 text-dim empty:hidden [overflow-wrap:anywhere]">
+        {ca &&
+          `Clients verify the nodes with the root CA ${ca.root} and the intermediate CA ${ca.subject}. This chain is valid until ${formatDate(ca.untilUnixMs)}.`}
         {ca?.hasKey === false && (
           <span className="font-medium text-warn">
             {' '}
@@ -55,22 +62,6 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
           </span>
         )}
       </p>
-      <ul className="border-t border-line">
-        <WorkRow
-          title="Trust another CA"
-          verb="Add"
-          said="Lets clients connect with certificates from another CA. Certificates from that CA cannot be used to authenticate as a node or a console."
-          testId="client-ca-add"
-          onClick={() => onWish('addClientCa')}
-        />
-        <WorkRow
-          title="Revoke a client's certificate"
-          verb="Revoke"
-          said="Every node rejects the certificate immediately and closes the connections that use it."
-          testId="revoke-certificate"
-          onClick={() => onWish('revoke')}
-        />
-      </ul>
       <ScrollRegion label="Client CAs and certificates" className="max-h-64 overflow-y-auto -outline-offset-2">
         <ul>
           {clientCas.map(({ subject, fingerprint, untilUnixMs }) => (
@@ -137,8 +128,8 @@ const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [
 /** Shows what a change of trust does, then makes it. */
 function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: TrustWish }) {
   const { clusterId } = cluster;
-  const [files, setFiles] = useState<string[]>([]);
-  const [serial, setSerial] = useState('');
+  const form = useForm({ files: [] as string[], serial: '' });
+  const { files, serial } = form.values;
   const change = changeOf(wish, { files, serial: serial.trim() });
   const [title, verb] = words[typeof wish === 'string' ? wish : wish.kind];
   return (
@@ -165,8 +156,8 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         <CertificateFilesField
           multiple
           label="The CA's certificate"
-          hint="If the file contains a chain, only the lowest intermediate CA is trusted, not the CAs above it."
-          onChange={setFiles}
+          hint="If the file contains a chain, only the lowest intermediate CA is trusted, not the CAs above it. Its certificates cannot authenticate a node or a console."
+          onChange={form.choice('files').onChange}
         />
       )}
       {wish === 'revoke' && (
@@ -174,14 +165,13 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
           <CertificateFilesField
             label="The client's certificate"
             hint="The private key is not needed."
-            onChange={setFiles}
+            onChange={form.choice('files').onChange}
           />
           <TextField
             label="Or its serial number"
             maxLength={200}
             disabled={files.length > 0}
-            value={serial}
-            onChange={(event) => setSerial(event.target.value)}
+            {...form.field('serial')}
           />
         </>
       )}

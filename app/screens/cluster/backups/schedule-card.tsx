@@ -1,0 +1,153 @@
+/** The backups that a cluster's nodes take by themselves. */
+import { useState } from 'react';
+import { backupStoreSchema, locationOf } from '../../../../cluster-node/shared/contract/services/backups.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import {
+  describeInEffect,
+  describeSchedule,
+  KEEP_FORMS,
+  readKeep,
+  showKeep,
+  takesBackups,
+} from '../../../../electron/contract/scheduled-backups.ts';
+import { readSetting, settingTexts } from '../../../../electron/contract/settings.ts';
+import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
+import { isS3Location, loginOf, NO_LOGIN, S3Fields, type TypedLogin } from '../../../actions/backup/s3-fields.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
+import { NotApplied } from '../../../actions/rollout/apply.tsx';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { TextField } from '../../../ui/field.tsx';
+import { useForm } from '../../../ui/use-form.ts';
+
+export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, backups = { settings: {} } } = cluster;
+  const isOn = takesBackups(backups);
+  const [isOpen, setOpen] = useState(false);
+  const buttons = (
+    <span className="flex gap-1.5">
+      <Button
+        needsEngine
+        size="sm"
+        look={isOn ? 'plain' : 'primary'}
+        data-testid="backup-schedule"
+        onClick={() => openClusterDialog('backupSchedule', clusterId)}
+      >
+        {isOn ? 'Change…' : 'Turn on…'}
+      </Button>
+      <Button needsEngine size="sm" onClick={() => setOpen(true)}>
+        Destination…
+      </Button>
+    </span>
+  );
+  return (
+    <Card title="Schedule" aside={buttons} testId="scheduled-backups">
+      <p className="[overflow-wrap:anywhere] first-letter:uppercase">{isOn ? describeInEffect(backups) : 'off'}.</p>
+      {backups.notApplied && <NotApplied clusterId={clusterId} what={describeSchedule(backups.notApplied)} />}
+      {backups.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{backups.warning}</p>}
+      {isOpen && <DestinationDialog cluster={cluster} onClose={() => setOpen(false)} />}
+    </Card>
+  );
+}
+
+/** Retention takes effect at once. The interval is a setting of the nodes, so a plan applies it. */
+export function BackupScheduleDialog({ cluster, onClose }: ClusterDialogProps) {
+  const { clusterId, heartbeatMs, electionTimeoutMs, settings = {}, backups } = cluster;
+  const { label, forms, show } = settingTexts.backupEveryMs;
+  const [before] = useState({ interval: show(settings), keep: showKeep(backups?.settings.keep) });
+  const form = useForm(
+    settings.backupEveryMs === undefined ? { ...before, interval: '6h' } : before,
+    (values, reject) => {
+      const interval = readSetting('backupEveryMs', values.interval);
+      const keep = readKeep(values.keep) ?? reject('keep', `enter ${KEEP_FORMS}`);
+      return typeof interval === 'string' ? reject('interval', interval) : { interval, keep };
+    },
+  );
+  const changesInterval = form.values.interval !== before.interval;
+  const changesKeep = form.values.keep !== before.keep;
+  const showPlan = () => openClusterDialog('apply', clusterId);
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      title={`Backup schedule of ${cluster.name}`}
+      description="The nodes take these backups even when no console is running."
+      verb="Save"
+      runsOnEnter
+      asksWhy={changesKeep}
+      mayRun={changesInterval || changesKeep}
+      order={form.order}
+      run={async ({ interval, keep }, { why }) => {
+        if (changesInterval)
+          await calls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings: interval });
+        return changesKeep ? calls.backups.configure.call({ clusterId, keep, why }) : null;
+      }}
+      onDone={(operation) => operation === null && showPlan()}
+      resultButtons={() => [changesInterval && { label: 'Apply the interval…', look: 'primary', onClick: showPlan }]}
+    >
+      <TextField label={label} hint={forms} {...form.field('interval')} />
+      <TextField
+        label="Keep"
+        hint="24h,7d,4w keeps 24 hourly, 7 daily and 4 weekly backups, and the three newest."
+        {...form.field('keep')}
+      />
+    </ChangeDialog>
+  );
+}
+
+/** Sets where scheduled backups are sent, and who can read them. */
+function DestinationDialog({ cluster, onClose }: ClusterDialogProps) {
+  const { recipients: keys = [], store: before } = cluster.backups?.settings ?? {};
+  const savedLogin: TypedLogin = before?.kind === 's3' ? { ...NO_LOGIN, ...before, ca: before.ca ?? '' } : NO_LOGIN;
+  const form = useForm(
+    { ...savedLogin, keys: keys.join(' '), place: before ? locationOf(before) : '' },
+    (values, reject) => {
+      const recipients = recipientsIn(values.keys);
+      const location = values.place.trim().replace(/\/+$/, '');
+      const isS3 = isS3Location(location);
+      const { secretKey, sessionToken, ...login } = loginOf(values);
+      const store = backupStoreSchema.safeParse(
+        isS3 ? { kind: 's3', url: location, ...login } : { kind: 'folder', path: location },
+      );
+      if (location !== '') reject('place', store.error?.issues[0]?.message);
+      return (
+        recipients && {
+          recipients: recipients.length > 0 ? recipients : null,
+          store: store.data ?? null,
+          ...(isS3 && secretKey !== '' && { secretKey }),
+          ...(isS3 && sessionToken && { sessionToken }),
+        }
+      );
+    },
+  );
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="lg"
+      title={`Backup destination of ${cluster.name}`}
+      description="The nodes do not restart. After saving, check the backups."
+      verb="Save"
+      asksWhy
+      order={form.order && { kind: 'backupSettings' as const, clusterId: cluster.clusterId, ...form.order }}
+      preview={stepsPreview}
+      run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
+    >
+      <TextField
+        label="Backup destination"
+        placeholder="none: on the hosts only"
+        hint="For S3, enter https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX]. For a network share such as NFS, enter a directory that every host mounts."
+        {...form.field('place')}
+      />
+      {isS3Location(form.values.place) && (
+        <S3Fields
+          isForUploads
+          form={form}
+          {...(before?.kind === 's3' && { secretHint: 'Leave empty to keep the current secret key.' })}
+        />
+      )}
+      <RecipientsField {...form.field('keys')} />
+    </ChangeDialog>
+  );
+}
