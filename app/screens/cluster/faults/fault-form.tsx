@@ -44,9 +44,8 @@ const ttls = [
   { value: '3600000', label: '1 hour' },
 ];
 
-const kinds = (['links', 'node', 'cluster', 'clients'] as const)
-  .flatMap((on) => faultKinds.filter((kind) => describeFault(kind).on === on))
-  .map((value) => ({ value, label: faultTitle(value) }));
+const RANKS = { links: 0, node: 1, nodes: 1, cluster: 2, clients: 3 };
+const kinds = faultKinds.toSorted((a, b) => RANKS[describeFault(a).on] - RANKS[describeFault(b).on]).map((value) => ({ value, label: faultTitle(value) }));
 
 const usualSettings = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => [name, String(bareNumber(setting, setting.usual))]),
@@ -164,7 +163,7 @@ function LinkTargets({ cluster, form }: FormProps) {
 function NodeTargets({ cluster, form }: FormProps) {
   const { kind } = form.values;
   const { on } = describeFault(kind);
-  const groups = on === 'clients' ? [...labelTargets(cluster.nodes), 'minority', 'majority', 'all'] : [];
+  const groups = on === 'node' ? [] : [...labelTargets(cluster.nodes), 'minority', 'majority', 'all'];
   const targets = on === 'cluster' ? ['all'] : [...cluster.nodes.map(({ name }) => name), ...groups];
   return (
     <fieldset className="flex flex-wrap gap-1.5">
