@@ -30,7 +30,8 @@ const lost: Change = { ageMs: 60_000 };
 it('names the symptoms that the headline describes', () => {
   const keysOf = (change: Record<number, Change>) =>
     symptomKeysOf(clusterStatusOf(observedExample({ voters: 3, change })));
-  expect(keysOf({ 2: stopped })).toEqual([`nodeDown/${nodeIdOf(2)}`]);
+  expect(keysOf({ 2: stopped })).toEqual([expect.stringMatching(/^noMargin/)]);
+  expect(keysOf({ 2: minority })[0]).toBe(`nodeDown/${nodeIdOf(2)}`);
   expect(keysOf({ 1: minority, 2: stopped, 3: stopped })[0]).toMatch(/^writesStopped/);
 });
 

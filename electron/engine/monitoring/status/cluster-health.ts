@@ -46,14 +46,17 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   };
 }
 
-/** The effect that the headline names, then its cause. Without either, the findings that the details list. */
+/** The headline's effect, its cause, and the lack of a spare node. Without those, the findings that the details list. */
 export function symptomKeysOf(status: ClusterStatus): string[] {
   const verdict = verdictOf(status);
   const { findings, level } = verdict;
   const effects = findings.filter(
     (one) => one.health === level && (one.headline ?? conditions[one.condition].headline),
   );
-  const named = effects.concat(mainCauseOf(verdict) ?? []);
+  const named = effects.concat(
+    mainCauseOf(verdict) ?? [],
+    findings.filter(({ condition }) => condition === 'noMargin'),
+  );
   return troublesOf({ ...verdict, findings: named.length > 0 ? named : findings }).map(({ key }) => key);
 }
 
