@@ -44,6 +44,16 @@ describe('applyBatch', () => {
     expect(rows.map((row) => [row.t, figureAt(row, 'n-1/commitP99Ms'), figureAt(row, key)])).toEqual([[8000, 9, 3]]);
   });
 
+  it.each([
+    ['c-1/clientService', [2, 0, 2], 0],
+    ['c-1/leader', [1, 0, 3], 0],
+    ['c-1/leader', [1, 1, 3], 3],
+    ['c-1/failedCallsPerSecond', [0, 40, 0], 40],
+  ])('merges %s %j into %i', (key, column, kept) => {
+    const rows = applyBatch([], batchOf(false, [6000, 7000, 8000], column, key), 3_600_000);
+    expect(rows.map((row) => figureAt(row, key))).toEqual([kept]);
+  });
+
   it('keeps unknown as unknown', () => {
     const [row] = applyBatch([], batchOf(true, [1000], [null]), WINDOW_MS);
     expect([row?.t, figureAt(row, 'n-1/commitP99Ms')]).toEqual([1000, null]);

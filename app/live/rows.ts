@@ -2,6 +2,7 @@
  * History as rows for charts: one row per moment, with all series of a screen. Rows are immutable, so charts can be
  * memoised. There are at most `MAX_POINTS`: rows that are closer together are merged.
  */
+import { mergeValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
 import type { SeriesBatch } from '../../electron/contract/series.ts';
 
 export const MAX_POINTS = 600;
@@ -48,14 +49,10 @@ export function applyBatch(
   return first > 0 ? next.slice(first) : next;
 }
 
-/** Keeps the higher of two latencies and the later of other values. A known value wins over an unknown one. */
 function merge(earlier: Row, later: Row): Row {
   const columns: Record<string, (number | null)[]> = {};
-  for (const key of Object.keys({ ...earlier.columns, ...later.columns })) {
-    const [before, now] = [figureAt(earlier, key), figureAt(later, key)];
-    const isWorse = before !== null && now !== null && key.endsWith('Ms') && before > now;
-    columns[key] = [isWorse ? before : (now ?? before)];
-  }
+  for (const key of Object.keys({ ...earlier.columns, ...later.columns }))
+    columns[key] = [mergeValues(splitSeriesKey(key).metric, figureAt(earlier, key), figureAt(later, key))];
   return { t: later.t, columns, index: 0 };
 }
 

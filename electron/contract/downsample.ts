@@ -2,9 +2,10 @@
  * Reduces the number of points but keeps the shape. The time axis is divided into equal intervals with two rows each.
  * Each series puts its lowest and highest value of an interval into these rows, in their original order. So even a
  * spike of one second stays visible (a mean would hide slow syncs), and all series share one time axis. If a series
- * has no values in one half of an interval, that row stays unknown.
+ * has no values in one half of an interval, that row stays unknown. A state, such as the leader, is merged within each
+ * half by its metric's rule.
  */
-import { metricsOf, splitSeriesKey, subjectKinds } from './metrics.ts';
+import { type MergeRule, mergeRuleOf, splitSeriesKey } from './metrics.ts';
 import type { SeriesBatch } from './series.ts';
 
 type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
@@ -15,11 +16,15 @@ export interface RawColumns {
   readonly series: ReadonlyMap<string, Float64Array>;
 }
 
-const ids = new Set(subjectKinds.flatMap(metricsOf).flatMap(([name, { names }]) => (names ? [name] : [])));
+interface Span {
+  readonly start: number;
+  readonly middle: number;
+  readonly end: number;
+}
 
 /**
  * Returns at most `maxPoints` rows (at least 2). Shorter columns are returned unchanged. `mean`: each row is the
- * mean of its half of an interval instead, except for ids.
+ * mean of its half of an interval instead, except for states.
  */
 export function downsample(columns: RawColumns, maxPoints: number, mean = false): Columns {
   const { atUnixMs, series } = columns;
@@ -35,8 +40,9 @@ export function downsample(columns: RawColumns, maxPoints: number, mean = false)
     atUnixMs: spans.flatMap(({ start, middle }) => [atUnixMs[start] ?? 0, atUnixMs[middle] ?? 0]),
     series: Object.fromEntries(
       [...series].map(([key, values]) => {
-        const merge = mean && !ids.has(splitSeriesKey(key).metric) ? means : extremes;
-        return [key, spans.flatMap((span) => merge(values, span).map(orNull))];
+        const rule = mergeRuleOf(splitSeriesKey(key).metric);
+        const merge = rule.isState ? states : mean ? means : extremes;
+        return [key, spans.flatMap((span) => merge(values, span, rule).map(orNull))];
       }),
     ),
   };
@@ -54,17 +60,19 @@ function orNull(value: number): number | null {
   return Number.isNaN(value) ? null : value;
 }
 
-function means(values: Float64Array, { start, middle, end }: Parameters<typeof extremes>[1]): number[] {
-  return [values.subarray(start, middle), values.subarray(middle, end)].map((half) => {
-    const known = half.filter((value) => !Number.isNaN(value));
-    return known.reduce((sum, value) => sum + value, 0) / known.length;
-  });
+function knownHalves(values: Float64Array, { start, middle, end }: Span): Float64Array[] {
+  return [values.subarray(start, middle), values.subarray(middle, end)].map((half) => half.filter((value) => !Number.isNaN(value)));
 }
 
-function extremes(
-  values: Float64Array,
-  span: { readonly start: number; readonly middle: number; readonly end: number },
-): [number, number] {
+function means(values: Float64Array, span: Span): number[] {
+  return knownHalves(values, span).map((half) => half.reduce((sum, value) => sum + value, 0) / half.length);
+}
+
+function states(values: Float64Array, span: Span, { low }: MergeRule): number[] {
+  return knownHalves(values, span).map((half) => half.reduce((kept, value) => low(kept, value), half[0] ?? Number.NaN));
+}
+
+function extremes(values: Float64Array, span: Span): [number, number] {
   let lowest = Number.NaN;
   let highest = Number.NaN;
   let lowestAt = 0;

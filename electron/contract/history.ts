@@ -3,14 +3,18 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { call } from './call.ts';
 import { seriesKeySchema } from './metrics.ts';
-import { clusterIdSchema, faultIdSchema, faultViewSchema } from './model.ts';
+import { clusterIdSchema, faultIdSchema, faultViewSchema, hostIdSchema, nameSchema, nodeIdSchema } from './model.ts';
+import type { Period } from './period.ts';
 import { seriesBatchSchema } from './series.ts';
+
+/** Enough for all charts of a cluster that had 64 members in the period. */
+const MAX_SERIES = 2000;
 
 export const historySourceSchema = z.enum(['own', 'prometheus']);
 
 export const historyQuestionSchema = z
   .object({
-    keys: z.array(seriesKeySchema).min(1).max(400),
+    keys: z.array(seriesKeySchema).min(1).max(MAX_SERIES),
     fromUnixMs: z.number().int().min(0),
     toUnixMs: z.number().int().min(0),
     maxPoints: z.number().int().min(2).max(600).default(600),
@@ -91,16 +95,48 @@ export const prometheusUrlSchema = z
     message: 'specify the address without a user or password',
   });
 
+const tenureSchema = z.object({
+  /** Missing: it was there from the beginning. */
+  joinedAtUnixMs: z.number().optional(),
+  /** Missing: it is still there. */
+  leftAtUnixMs: z.number().optional(),
+});
+export type Tenure = z.infer<typeof tenureSchema>;
+
+export function isPresentIn({ joinedAtUnixMs = 0, leftAtUnixMs = Infinity }: Tenure, period: Period): boolean {
+  return joinedAtUnixMs <= period.toUnixMs && leftAtUnixMs >= period.fromUnixMs;
+}
+
+/** A present or former member of a cluster, on its host. */
+export const membershipSchema = tenureSchema.extend({
+  memberSlot: z.number().int().min(1).max(1023),
+  nodeId: nodeIdSchema,
+  name: nameSchema,
+  hostId: hostIdSchema,
+  hostName: nameSchema,
+});
+export type Membership = z.infer<typeof membershipSchema>;
+
+const coverageSchema = z.object({
+  clusterId: clusterIdSchema,
+  members: z.array(membershipSchema),
+  /** The periods that are still being read from the nodes' flight records. */
+  loading: z.array(z.object({ fromUnixMs: z.number(), toUnixMs: z.number() })),
+});
+export type Coverage = z.infer<typeof coverageSchema>;
+
 export const historyCatalogueSchema = z.object({
   metrics: z.array(z.object({ kind: z.string(), metric: z.string(), unit: z.string(), help: z.string() })),
   /** Everything that has a history. */
-  subjects: z.array(z.object({ subject: z.string(), kind: z.string(), name: z.string() })),
+  subjects: z.array(tenureSchema.extend({ subject: z.string(), kind: z.string(), name: z.string() })),
 });
 export type HistoryCatalogue = z.infer<typeof historyCatalogueSchema>;
 
 export const historyCalls = {
   /** Everything that has a history, and its metrics. */
   catalogue: call.output(historyCatalogueSchema),
+  /** For each cluster: who its members were, and which parts of its history have yet to arrive. */
+  coverage: call.output(z.array(coverageSchema)),
   /** Any period of the last `KEPT_DAYS`, in the finest resolution that is still stored. */
   query: call.input(historyQuestionSchema).output(historyBatchSchema),
   /** The cluster's faults in a period, oldest first. They are kept for 31 days after their end. */
@@ -111,7 +147,7 @@ export const historyCalls = {
   live: call
     .input(
       z.object({
-        keys: z.array(seriesKeySchema).min(1).max(400),
+        keys: z.array(seriesKeySchema).min(1).max(MAX_SERIES),
         windowMs: z.number().int().min(60_000).max(3_600_000),
       }),
     )

@@ -5,6 +5,7 @@ import { incidentKinds } from '../../cluster-node/shared/contract/common/conditi
 import { auditEntrySchema } from './audit.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
+import { membershipSchema } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
 import { clusterIdSchema, hostIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { timelineEventSchema } from './timeline-event.ts';
@@ -92,23 +93,20 @@ export const clusterPeriodSchema = z
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must start before it ends' });
 export type ClusterPeriod = z.infer<typeof clusterPeriodSchema>;
 
+export const MAX_OUTLINED_MEMBERS = 64;
+
 /** A cluster's nodes and hosts, as far as charts and journal need them. */
 export const outlineSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
   members: z
     .array(
-      z.object({
-        memberSlot: z.number().int().min(1).max(1023),
-        nodeId: nodeIdSchema,
-        name: nameSchema,
-        hostId: hostIdSchema,
-        hostName: nameSchema,
+      membershipSchema.extend({
         /** Disks with node data come first. */
         mountPoints: z.array(z.string()).max(8),
       }),
     )
-    .max(64),
+    .max(MAX_OUTLINED_MEMBERS),
 });
 export type Outline = z.infer<typeof outlineSchema>;
 

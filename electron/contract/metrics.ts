@@ -4,30 +4,51 @@
  */
 import * as z from 'zod';
 
+type Merge = (earlier: number, later: number) => number;
+const latest: Merge = (_, later) => later;
+
+/**
+ * How the samples of an interval are merged: in the history file, in queries and in live charts. The file keeps a `low`
+ * and a `high` value. Where there is room for only one, a quantity keeps `high` and a state keeps `low`, so that neither
+ * a spike nor an outage is lost. A state has no mean.
+ */
+export interface MergeRule {
+  readonly isState: boolean;
+  readonly low: Merge;
+  readonly high: Merge;
+}
+
+const mergeRules = {
+  range: { isState: false, low: Math.min, high: Math.max },
+  latest: { isState: true, low: latest, high: latest },
+  lowest: { isState: true, low: Math.min, high: latest },
+  zeroOrLatest: { isState: true, low: (earlier, later) => (earlier === 0 ? 0 : later), high: latest },
+} satisfies Record<string, MergeRule>;
+
 export interface Metric {
+  /** Its name on every screen. Missing: it has no chart of its own. */
+  readonly title?: string;
   readonly unit: 'ratio' | 'ms' | 'bytes' | 'bytesPerSecond' | 'perSecond' | 'count' | 'celsius' | 'id';
   readonly help: string;
   /** A position or an id, stored exactly. Other values are stored with seven digits. */
   readonly exact?: true;
-  /** An id: a longer interval is summarised by its last value, not by minimum and maximum. */
-  readonly names?: true;
-  /** With `names`: the minimum is kept too, so that a short outage is still shown in a long interval. */
-  readonly keepsLowest?: true;
+  /** Default: `range`. */
+  readonly merge?: keyof typeof mergeRules;
 }
 
 /** A series belongs to a host ("h-…"), to one of its disks ("h-…:/srv/data"), to a node ("n-…") or to a cluster ("c-…"). */
 export const metrics = {
   host: {
-    cpuRatio: { unit: 'ratio', help: 'Utilization of all CPUs.' },
-    memoryUsedRatio: { unit: 'ratio', help: 'Fraction of memory that is not available.' },
-    diskUsedRatio: { unit: 'ratio', help: 'Fraction of the data disk in use.' },
+    cpuRatio: { title: 'Host CPU', unit: 'ratio', help: 'Utilization of all CPUs.' },
+    memoryUsedRatio: { title: 'Host memory', unit: 'ratio', help: 'Fraction of memory that is not available.' },
+    diskUsedRatio: { title: 'Disk used', unit: 'ratio', help: 'Fraction of the data disk in use.' },
     load1: { unit: 'count', help: 'One-minute load average.' },
     networkReceiveBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes received.' },
     networkSendBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes sent.' },
     cpuPressureRatio: { unit: 'ratio', help: 'Fraction of time in which at least one task waited for a CPU.' },
     memoryPressureRatio: { unit: 'ratio', help: 'Fraction of time in which at least one task waited for memory.' },
     memoryStallRatio: { unit: 'ratio', help: 'Fraction of time in which all tasks waited for memory.' },
-    ioPressureRatio: { unit: 'ratio', help: 'Fraction of time in which at least one task waited for a disk.' },
+    ioPressureRatio: { title: 'Disk pressure', unit: 'ratio', help: 'Fraction of time in which at least one task waited for a disk.' },
     ioStallRatio: { unit: 'ratio', help: 'Fraction of time in which all tasks waited for a disk.' },
     clockOffsetMs: { unit: 'ms', help: 'Host clock minus console clock.' },
     clockDoubtMs: { unit: 'ms', help: 'Uncertainty of the clock offset, plus or minus.' },
@@ -47,44 +68,44 @@ export const metrics = {
     writeBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes written.' },
   },
   node: {
-    decidedUpTo: { unit: 'count', help: 'Every slot up to this one is decided.', exact: true },
-    appliedUpTo: { unit: 'count', help: 'Every slot up to this one is applied.', exact: true },
+    decidedUpTo: { title: 'Log progress', unit: 'count', help: 'Every slot up to this one is decided.', exact: true },
+    appliedUpTo: { title: 'Applied log', unit: 'count', help: 'Every slot up to this one is applied.', exact: true },
     commitP50Ms: { unit: 'ms', help: 'Median time from a write request to its response.' },
-    commitP99Ms: { unit: 'ms', help: '99th percentile of the time from a write request to its response.' },
+    commitP99Ms: { title: 'Commit latency', unit: 'ms', help: '99th percentile of the time from a write request to its response.' },
     fsyncP50Ms: { unit: 'ms', help: 'Median duration of a group commit to the log.' },
-    fsyncP99Ms: { unit: 'ms', help: '99th percentile duration of a group commit to the log.' },
-    writesPerSecond: { unit: 'perSecond', help: 'Acknowledged writes.' },
+    fsyncP99Ms: { title: 'Disk sync', unit: 'ms', help: '99th percentile duration of a group commit to the log.' },
+    writesPerSecond: { title: 'Writes', unit: 'perSecond', help: 'Acknowledged writes.' },
     believedLeader: {
       unit: 'id',
       help: 'Member slot of the leader that the node follows, or 0 if it follows no leader.',
       exact: true,
-      names: true,
+      merge: 'zeroOrLatest',
     },
-    leaderBallot: { unit: 'id', help: 'Ballot of the leader that the node follows.', exact: true, names: true },
-    pendingRequests: { unit: 'count', help: 'Waiting client requests.' },
+    leaderBallot: { unit: 'id', help: 'Ballot of the leader that the node follows.', exact: true, merge: 'latest' },
+    pendingRequests: { title: 'Waiting requests', unit: 'count', help: 'Waiting client requests.' },
     undecidedSlots: { unit: 'count', help: 'Slots proposed but not decided.' },
-    eventLoopLagMs: { unit: 'ms', help: '99th percentile of the event loop delay.' },
-    dataBytes: { unit: 'bytes', help: 'Size of the data directory.' },
-    residentBytes: { unit: 'bytes', help: 'Resident memory.' },
-    slowestPeerMs: { unit: 'ms', help: 'Longest round trip to a peer.' },
-    callsPerSecond: { unit: 'perSecond', help: 'Client requests, with any outcome.' },
-    failedCallsPerSecond: { unit: 'perSecond', help: 'Requests that were refused, timed out or failed.' },
-    refusedHandshakesPerSecond: { unit: 'perSecond', help: 'Refused client connections.' },
+    eventLoopLagMs: { title: 'Node pauses', unit: 'ms', help: '99th percentile of the event loop delay.' },
+    dataBytes: { title: 'Data directory', unit: 'bytes', help: 'Size of the data directory.' },
+    residentBytes: { title: 'Node memory', unit: 'bytes', help: 'Resident memory.' },
+    slowestPeerMs: { title: 'Slowest peer round trip', unit: 'ms', help: 'Longest round trip to a peer.' },
+    callsPerSecond: { title: 'Requests', unit: 'perSecond', help: 'Client requests, with any outcome.' },
+    failedCallsPerSecond: { title: 'Failed requests', unit: 'perSecond', help: 'Requests that were refused, timed out or failed.' },
+    refusedHandshakesPerSecond: { title: 'Refused connections', unit: 'perSecond', help: 'Refused client connections.' },
     callP50Ms: { unit: 'ms', help: 'Median latency of non-streaming requests.' },
-    callP99Ms: { unit: 'ms', help: '99th percentile latency of non-streaming requests.' },
-    clientReceiveBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes received in client requests.' },
-    clientSendBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes sent in responses and watch events.' },
-    connections: { unit: 'count', help: 'Open connections on the client port.' },
-    watchers: { unit: 'count', help: 'Active watchers.' },
-    databaseBytes: { unit: 'bytes', help: 'Size of the database in memory: keys, their history and leases.' },
-    quotaUsedRatio: { unit: 'ratio', help: 'Fraction of the quota in use. Above 1, puts are refused.' },
-    keys: { unit: 'count', help: 'Keys in the database.' },
-    leases: { unit: 'count', help: 'Leases that have not expired.' },
+    callP99Ms: { title: 'Request latency', unit: 'ms', help: '99th percentile latency of non-streaming requests.' },
+    clientReceiveBytesPerSecond: { title: 'Received', unit: 'bytesPerSecond', help: 'Bytes received in client requests.' },
+    clientSendBytesPerSecond: { title: 'Sent', unit: 'bytesPerSecond', help: 'Bytes sent in responses and watch events.' },
+    connections: { title: 'Connections', unit: 'count', help: 'Open connections on the client port.' },
+    watchers: { title: 'Watchers', unit: 'count', help: 'Active watchers.' },
+    databaseBytes: { title: 'Database size', unit: 'bytes', help: 'Size of the database in memory: keys, their history and leases.' },
+    quotaUsedRatio: { title: 'Quota used', unit: 'ratio', help: 'Fraction of the quota in use. Above 1, puts are refused.' },
+    keys: { title: 'Keys', unit: 'count', help: 'Keys in the database.' },
+    leases: { title: 'Leases', unit: 'count', help: 'Leases that have not expired.' },
   },
   cluster: {
     writesPerSecond: { unit: 'perSecond', help: 'Writes acknowledged by all nodes.' },
-    leader: { unit: 'id', help: 'Member slot of the agreed leader, or 0 if there is none.', exact: true, names: true },
-    ballot: { unit: 'id', help: 'Ballot of the agreed leader.', exact: true, names: true },
+    leader: { unit: 'id', help: 'Member slot of the agreed leader, or 0 if there is none.', exact: true, merge: 'zeroOrLatest' },
+    ballot: { unit: 'id', help: 'Ballot of the agreed leader.', exact: true, merge: 'latest' },
     callsPerSecond: { unit: 'perSecond', help: 'Client requests to all nodes, with any outcome.' },
     failedCallsPerSecond: { unit: 'perSecond', help: 'Requests to all nodes that were refused, timed out or failed.' },
     refusedHandshakesPerSecond: { unit: 'perSecond', help: 'Client connections refused by any node.' },
@@ -92,13 +113,13 @@ export const metrics = {
       unit: 'id',
       help: 'Whether clients are served fully (2), partly (1) or not at all (0).',
       exact: true,
-      names: true,
-      keepsLowest: true,
+      merge: 'lowest',
     },
   },
 } as const satisfies Record<string, Record<string, Metric>>;
 
 export type SubjectKind = keyof typeof metrics;
+export type MetricName<Kind extends SubjectKind = SubjectKind> = Kind extends unknown ? keyof (typeof metrics)[Kind] : never;
 export const subjectKinds = Object.keys(metrics) as SubjectKind[];
 
 /** Returns null for an invalid subject. */
@@ -113,6 +134,24 @@ export function subjectKindOf(subject: string): SubjectKind | null {
 /** In the order of the stored values. */
 export function metricsOf(kind: SubjectKind): readonly (readonly [string, Metric])[] {
   return Object.entries(metrics[kind]);
+}
+
+const metricsByName = new Map(subjectKinds.toReversed().flatMap(metricsOf));
+
+/** A cluster's total has the name, the unit and the merge rule of its nodes' metric. */
+export function metricNamed(name: string): Metric | undefined {
+  return metricsByName.get(name);
+}
+
+export function mergeRuleOf(metric: string): MergeRule {
+  return mergeRules[metricNamed(metric)?.merge ?? 'range'];
+}
+
+/** The one value that stands for two samples. A known value wins over null. */
+export function mergeValues(metric: string, earlier: number | null, later: number | null): number | null {
+  if (earlier === null || later === null) return later ?? earlier;
+  const { isState, low, high } = mergeRuleOf(metric);
+  return isState ? low(earlier, later) : high(earlier, later);
 }
 
 export function diskSubject(hostId: string, mountPoint: string): string {

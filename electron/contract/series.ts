@@ -1,6 +1,6 @@
 /** History in the form that charts read. */
 import * as z from 'zod';
-import type { metrics } from './metrics.ts';
+import type { MetricName } from './metrics.ts';
 
 /** `series[key][i]` is the value at `atUnixMs[i]`. null: unknown at that time. */
 const columnsSchema = z.object({
@@ -17,39 +17,7 @@ export const seriesBatchSchema = z.discriminatedUnion('reset', [
 ]);
 export type SeriesBatch = z.infer<typeof seriesBatchSchema>;
 
-/** The metrics that a cluster's charts show; metrics.ts lists all. */
-export const nodeMetrics = [
-  'decidedUpTo',
-  'appliedUpTo',
-  'commitP50Ms',
-  'commitP99Ms',
-  'fsyncP50Ms',
-  'fsyncP99Ms',
-  'writesPerSecond',
-  'believedLeader',
-  'leaderBallot',
-  'callP50Ms',
-  'callP99Ms',
-  'clientReceiveBytesPerSecond',
-  'clientSendBytesPerSecond',
-  'connections',
-  'watchers',
-] as const;
-export const hostMetrics = ['cpuRatio', 'memoryUsedRatio', 'diskUsedRatio', 'load1'] as const;
-export const clusterMetrics = [
-  'writesPerSecond',
-  'leader',
-  'ballot',
-  'callsPerSecond',
-  'failedCallsPerSecond',
-  'refusedHandshakesPerSecond',
-  'clientService',
-] as const;
-export type NodeMetric = keyof typeof metrics.node;
-export type HostMetric = (typeof hostMetrics)[number];
-export type ClusterMetric = (typeof clusterMetrics)[number];
-
 /** Such as "n-ab12cd34/commitP99Ms", "h-…/cpuRatio" or "c-…/writesPerSecond". */
-export function seriesKey(id: string, metric: NodeMetric | HostMetric | ClusterMetric): string {
+export function seriesKey(id: string, metric: MetricName): string {
   return `${id}/${metric}`;
 }

@@ -19,6 +19,7 @@ import {
   type Trends,
 } from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
+import { saveMemberships } from './monitoring/telemetry/memberships.ts';
 import { failureOf } from './state/failures/failure.ts';
 import { latest } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
@@ -140,6 +141,11 @@ export class LiveFleet {
     const { store, ledger, leaders, observations, timeline } = this.#options;
     const before = new Map(this.#knownMembers);
     this.#noticeGenerations();
+    try {
+      saveMemberships(this.#options);
+    } catch (err) {
+      this.#options.log.warn({ err }, 'could not save the history of members');
+    }
     this.#knownMembers.clear();
     for (const { clusterId, lifecycle } of store.listClusters())
       if (lifecycle !== 'provisioning') this.#established.add(clusterId);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { gapNotices, keysOf } from './history.ts';
+import { catalogueIn, gapNotices, keysOf } from './history.ts';
 
 const catalogue = {
   subjects: [
@@ -48,4 +48,14 @@ it('warns about each cluster whose records an export cannot read', async () => {
     { fromUnixMs: 0, toUnixMs: 1000 },
   );
   expect(notices).toEqual(['users: Unreadable.']);
+});
+
+it('finds a former node by a reused name only in its own time', () => {
+  const node = { kind: 'node', name: 'node-3' };
+  const reused = {
+    metrics: [{ kind: 'node', metric: 'keys', unit: 'count', help: '' }],
+    subjects: [{ ...node, subject: 'n-old', leftAtUnixMs: 50 }, { ...node, subject: 'n-new' }],
+  };
+  const since = (fromUnixMs: number) => keysOf(catalogueIn(reused, { fromUnixMs, toUnixMs: 99 }), ['node-3'], null).keys;
+  expect([since(10), since(60)]).toEqual([['n-old/keys', 'n-new/keys'], ['n-new/keys']]);
 });

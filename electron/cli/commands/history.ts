@@ -1,7 +1,7 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
 import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus } from '../../contract/history.ts';
+import { type HistoryBatch, type HistoryCatalogue, type HistoryQuestion, type HistoryStatus, isPresentIn } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';
@@ -55,9 +55,10 @@ export const historyCommands = [
     },
     engine: 'reading',
     async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
-      const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
-      if (leftOut !== null) note(`Skipped: ${leftOut}.`);
       const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
+      const catalogue = catalogueIn(await client.history.catalogue(), period);
+      const { keys, leftOut } = keysOf(catalogue, of, metric?.match(/[^\s,]+/g) ?? null);
+      if (leftOut !== null) note(`Skipped: ${leftOut}.`);
       const slow = setTimeout(() => source === 'own' && note("Reading the nodes' flight records…"), QUIET_MS);
       const batch = await client.history
         .query({ keys, ...period, maxPoints, mean, source, fillsGaps: true })
@@ -122,6 +123,15 @@ export async function gapNotices(history: HistorySource, period: Period): Promis
   return notices;
 }
 
+/** Where a name was reused, a former node or host keeps it only for its own time. Its id always finds it. */
+export function catalogueIn({ subjects, metrics }: HistoryCatalogue, period: Period): HistoryCatalogue {
+  const taken = new Set(subjects.filter((one) => isPresentIn(one, period)).map(({ name }) => name));
+  return {
+    metrics,
+    subjects: subjects.map((one) => (isPresentIn(one, period) || !taken.has(one.name) ? one : { ...one, name: one.subject })),
+  };
+}
+
 /** The series to query. Throws UsageError with the existing names. */
 export function keysOf(
   { subjects, metrics }: HistoryCatalogue,
@@ -129,14 +139,18 @@ export function keysOf(
   wanted: readonly string[] | null,
 ): { keys: string[]; leftOut: string | null } {
   const known = new Set<string>();
-  const keys = of.flatMap((asked) => {
-    const found = subjects.find(({ subject, name }) => subject === asked || name === asked);
-    if (!found) {
+  const chosen = of.flatMap((asked) => {
+    const named = subjects.filter(({ subject, name }) => subject === asked || name === asked);
+    if (named.length === 0) {
       const names = subjects.map(({ name }) => name).join(', ');
       throw new UsageError(
         `there is no history for "${asked}". ${names === '' ? 'Nothing is recorded yet.' : `Available: ${names}.`}`,
       );
     }
+    const present = named.find(({ leftAtUnixMs }) => leftAtUnixMs === undefined);
+    return named.filter((one) => one === present || one.leftAtUnixMs !== undefined);
+  });
+  const keys = chosen.flatMap((found) => {
     const names = metrics.filter(({ kind }) => kind === found.kind).map(({ metric }) => metric);
     for (const metric of names) known.add(metric);
     return names.filter((metric) => wanted?.includes(metric) ?? true).map((metric) => `${found.subject}/${metric}`);

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { clientStates } from '../../../cluster-node/shared/contract/clients/client-service.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import { fillPiece, newestPiece } from '../../../electron/engine/monitoring/recordings/backfill.ts';
-import { clientServiceIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
+import { statesIn } from '../../../electron/engine/monitoring/recordings/frames.ts';
 import { History } from '../../../electron/engine/monitoring/telemetry/history.ts';
 import type { Frame } from '../../../electron/engine/monitoring/telemetry/rings/frame.ts';
 import { AgedNode, startOf, THIRTEEN_MONTHS_MS } from '../../fixtures/aged/aged-node.ts';
@@ -65,7 +65,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
     const piece = newestPiece({ fromUnixMs: nowUnixMs - 35 * DAY_MS, toUnixMs: nowUnixMs - 25 * DAY_MS }, nowUnixMs);
     await fillPiece({ ...parts, history }, { clusterId, ...piece, problems: new Map() });
     expect(frames).toHaveLength(240);
-    const stopped = frames.filter((frame) => clientServiceIn(frame) === clientStates.indexOf('stopped'));
+    const stopped = frames.filter((frame) => statesIn(frame).clientService === clientStates.indexOf('stopped'));
     expect(stopped.map(({ atUnixMs }) => atUnixMs)).toEqual([startOf(scripted('stopped', {}), nowUnixMs)]);
   });
 });

@@ -137,6 +137,7 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle)
       : via.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/g, ''));
   return [
     hostname(),
+    ...outline.members.map(({ hostName }) => hostName),
     ...audit.list({ limit: SEARCHED_ACTIONS }).flatMap(machinesIn),
     ...notes.map(({ who }) => who.split('@').at(-1)),
     ...store

@@ -1,12 +1,15 @@
 /** Collects everything that the fleet file has about a cluster for a period. */
+import { isPresentIn } from '../../../contract/history.ts';
 import {
   type ClusterPeriod,
   concerns,
   type Happenings,
+  MAX_OUTLINED_MEMBERS,
   MOST_HAPPENINGS,
   type Outline,
 } from '../../../contract/incidents.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
+import { membershipsOf } from '../../monitoring/telemetry/memberships.ts';
 import type { KeptIncidents } from './kept-incidents.ts';
 import { notesIn } from './notes.ts';
 
@@ -20,10 +23,11 @@ export const SEARCHED_ACTIONS = 10_000;
 export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happenings {
   const { store, incidents, audit } = parts;
   const { clusterId, fromUnixMs, toUnixMs } = period;
-  const outline = outlineOf(parts, clusterId);
+  const outline = outlineOf(parts, period);
   const { members } = outline;
   const overlaps = (from: number, to: number) => from <= toUnixMs && to >= fromUnixMs;
-  const events = store.listEventsIn(period, MOST_HAPPENINGS + 1);
+  const hostIds = members.map(({ hostId }) => hostId);
+  const events = store.listEventsIn(period, hostIds, MOST_HAPPENINGS + 1);
   // The audit knows clusters and hosts by name, and earlier ones may have had these names.
   const { createdAtUnixMs } = store.cluster(clusterId);
   const actions = audit
@@ -50,11 +54,13 @@ export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happe
   };
 }
 
-function outlineOf({ store, observations }: IncidentParts, clusterId: string): Outline {
-  const members = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId }) => {
-    const disks = observations.host(hostId)?.sample.disks.slice(0, 8) ?? [];
+function outlineOf(parts: IncidentParts, { clusterId, ...period }: ClusterPeriod): Outline {
+  const { store, observations } = parts;
+  const present = membershipsOf(parts, clusterId).filter((member) => isPresentIn(member, period));
+  const members = present.slice(-MAX_OUTLINED_MEMBERS).map((member) => {
+    const disks = observations.host(member.hostId)?.sample.disks.slice(0, 8) ?? [];
     const mountPoints = disks.sort((a, b) => Number(b.holdsData) - Number(a.holdsData)).map((disk) => disk.mountPoint);
-    return { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId, mountPoints };
+    return { ...member, mountPoints };
   });
   return { clusterId, name: store.cluster(clusterId).name, members };
 }

@@ -2,8 +2,9 @@
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { LiveContext } from '../live/context.ts';
+import { backdateMemberships } from '../telemetry/memberships.ts';
 import { ROLLED_UP, SECONDS } from '../telemetry/store/tiers.ts';
-import { clientServiceIn, framesOf } from './frames.ts';
+import { type ClusterStates, framesOf, mergeStates, statesIn } from './frames.ts';
 import { clipped, split, union } from './pure/period-sets.ts';
 import { readRecordings } from './recordings.ts';
 import { surveyRecords } from './surveys.ts';
@@ -44,9 +45,10 @@ export async function fillPiece(parts: LiveContext, request: Request): Promise<v
     toUnixMs: toUnixMs + STAMP_MS,
     stepMs: isFine ? undefined : stepMs,
   });
-  const worstService = isFine || !nodes.some(mayHideOutage) ? undefined : await worstServiceByStep(parts, request);
+  backdateMemberships(parts, clusterId, nodes);
+  const detailed = isFine || !nodes.some(mayHideOutage) ? undefined : await statesByStep(parts, request);
   function* frames() {
-    for (const frame of framesOf(cluster, nodes, { stepMs, worstService }))
+    for (const frame of framesOf(cluster, nodes, { stepMs, detailed }))
       if (frame.atUnixMs + stepMs > fromUnixMs && frame.atUnixMs < toUnixMs) yield frame;
   }
   await parts.history.fill(frames());
@@ -55,19 +57,18 @@ export async function fillPiece(parts: LiveContext, request: Request): Promise<v
 const mayHideOutage = ({ samples }: NodeRecording) => samples.some(({ transitions }) => transitions !== 0);
 
 /** Coarse samples cannot show whether the nodes failed at the same time, so this reads the details around transitions. */
-async function worstServiceByStep(parts: LiveContext, { stepMs, ...request }: Request): Promise<Map<number, number>> {
+async function statesByStep(parts: LiveContext, { stepMs, ...request }: Request): Promise<Map<number, ClusterStates>> {
   const { clusterId } = request;
   const cluster = { clusterId, voters: parts.nodes.status(clusterId).voters };
   const transitions = (await surveyRecords(parts, clusterId, request)).flatMap((one) => one.transitions);
-  const worst = new Map<number, number>();
+  const worst = new Map<number, ClusterStates>();
   for (const period of clipped(union(transitions, 60_000), request).flatMap((one) => split(one, HOUR_MS))) {
     const nodes = await readRecordings(parts, { ...request, ...period });
     for (const frame of framesOf(cluster, nodes, { stepMs: 1000 })) {
       const { atUnixMs } = frame;
       if (atUnixMs < period.fromUnixMs || atUnixMs > period.toUnixMs) continue;
       const step = Math.floor(atUnixMs / stepMs) * stepMs;
-      const service = clientServiceIn(frame);
-      if (service < (worst.get(step) ?? Infinity)) worst.set(step, service);
+      worst.set(step, mergeStates(worst.get(step), statesIn(frame)));
     }
   }
   return worst;

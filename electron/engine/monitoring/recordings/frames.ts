@@ -9,9 +9,11 @@ import {
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { recordedClientService } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
+import { mergeValues } from '../../../contract/metrics.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { Frame } from '../telemetry/rings/frame.ts';
 import { layoutOf } from '../telemetry/rings/row-layout.ts';
+import { hostSources, nodeSources, readSample } from '../telemetry/sources.ts';
 
 interface Seen {
   readonly node: NodeRecording;
@@ -25,17 +27,20 @@ const STAMP_MS = 20;
 const BLIP_MS = 2000;
 const LONGEST_RUN_MS = 20_000;
 
+/** null: unknown. `clientService` is an index in `clientStates`. */
+export type ClusterStates = Record<'clientService' | 'leader', number | null>;
+
 interface Resolution {
   readonly stepMs: number;
-  /** The worst `clientService` within a step, by the start of the step. */
-  readonly worstService?: ReadonlyMap<number, number> | undefined;
+  /** The states that were merged from a step's single seconds, by the start of the step. */
+  readonly detailed?: ReadonlyMap<number, ClusterStates> | undefined;
 }
 
 /** Oldest first: one frame for each step that has samples. */
 export function* framesOf(
   { clusterId, voters }: { readonly clusterId: string; readonly voters: readonly number[] },
   nodes: readonly NodeRecording[],
-  { stepMs, worstService }: Resolution,
+  { stepMs, detailed }: Resolution,
 ): Generator<Frame> {
   const moments = new Map<number, Map<string, Seen>>();
   for (const node of nodes)
@@ -54,18 +59,16 @@ export function* framesOf(
     const seen = [...byNode.values()];
     const frame = new Frame(atUnixMs);
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
-    for (const [hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio }] of new Map(
+    for (const [hostId, recorded] of new Map(
       seen.map(({ node, sample }) => [node.hostId, sample]),
     ))
-      frame.put(hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio });
+      frame.put(hostId, readSample(hostSources, 'recorded', recorded));
     // Busy nodes miss a second now and then, and the one that is left may be cut off.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
-    const worst = worstService?.get(atUnixMs);
-    if (worst !== undefined) figures.clientService = Math.min(figures.clientService ?? worst, worst);
     if (figures.leader) ledAtUnixMs = atUnixMs;
     isBorn ||= Boolean(figures.leader);
-    if (isBorn) frame.put(clusterId, figures);
+    if (isBorn) frame.put(clusterId, { ...figures, ...mergeStates(detailed?.get(atUnixMs), figures) });
     yield frame;
   }
 }
@@ -88,11 +91,17 @@ function coarseMomentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, s
   return Array.from({ length }, (_, at) => (Math.round(from) + at) * stepMs);
 }
 
-/** The index in `clientStates`, where lower is worse; NaN if it is unknown. */
-export function clientServiceIn({ rows }: Frame): number {
-  return (
-    rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('clientService')] ?? Number.NaN
-  );
+export function statesIn({ rows }: Frame): ClusterStates {
+  const read = (metric: keyof ClusterStates) => {
+    const value = rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf(metric)];
+    return value === undefined || Number.isNaN(value) ? null : value;
+  };
+  return { clientService: read('clientService'), leader: read('leader') };
+}
+
+export function mergeStates(earlier: ClusterStates | undefined, later: ClusterStates): ClusterStates {
+  const merge = (metric: keyof ClusterStates) => mergeValues(metric, earlier?.[metric] ?? null, later[metric]);
+  return { clientService: merge('clientService'), leader: merge('leader') };
 }
 
 /** If several samples fall on one step, the peak must be kept. */
@@ -110,39 +119,8 @@ function clientRates(sample: RecordedSample) {
   return calls && refusedHandshakes && clientRatesOf({ calls, refusedHandshakes, ...bytes }, sample.spanMs);
 }
 
-const SAME_IN_HISTORY = [
-  'decidedUpTo',
-  'appliedUpTo',
-  'commitP50Ms',
-  'commitP99Ms',
-  'fsyncP50Ms',
-  'fsyncP99Ms',
-  'believedLeader',
-  'leaderBallot',
-  'pendingRequests',
-  'undecidedSlots',
-  'dataBytes',
-  'residentBytes',
-  'callP50Ms',
-  'callP99Ms',
-  'connections',
-  'watchers',
-  'keys',
-  'leases',
-] as const;
-
 function nodeFigures(sample: RecordedSample) {
-  const roundTrips = sample.peers.flatMap(({ roundTripMs }) => roundTripMs ?? []);
-  return {
-    ...Object.fromEntries(SAME_IN_HISTORY.map((name) => [name, sample[name]])),
-    ...clientRates(sample),
-    databaseBytes: sample.storeBytes,
-    quotaUsedRatio: sample.storeBytes !== null && sample.quotaBytes ? sample.storeBytes / sample.quotaBytes : null,
-    writesPerSecond: writesPerSecond(sample),
-    // A sample has a hundred ticks, so the longest delay is the 99th percentile.
-    eventLoopLagMs: sample.longestPauseMs,
-    slowestPeerMs: roundTrips.length === 0 ? null : Math.max(...roundTrips),
-  };
+  return { ...readSample(nodeSources, 'recorded', sample), ...clientRates(sample), writesPerSecond: writesPerSecond(sample) };
 }
 
 /** `isWhole`: every node's record was read. */

@@ -67,6 +67,22 @@ export class GapFiller {
     return [...problems.keys()];
   }
 
+  /** The gaps that are being filled, or will be as soon as a host has connected. */
+  loading(clusterId: string): Period[] {
+    const { store, agents } = this.#parts;
+    const awaited = store.listMembers(clusterId).filter(({ hostId }) => {
+      const isReadable = (agents.stateOf(hostId)?.kind ?? 'lost') !== 'lost';
+      return isReadable && (this.#due.has(clusterId) || !this.#watched.has(hostId));
+    });
+    if (awaited.length === 0) return [];
+    const [complete, backlog] = [store.getDocument(COMPLETE, clusterId, completeSchema), this.#backlog(clusterId)];
+    const gaps = awaited.flatMap(({ nodeId, hostId }) => [
+      ...(backlog[nodeId] ?? []),
+      { fromUnixMs: complete?.[nodeId] ?? 0, toUnixMs: this.#watched.get(hostId)?.fromUnixMs ?? Number.MAX_SAFE_INTEGER },
+    ]);
+    return union(gaps.filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs));
+  }
+
   /** Resolves with whether to continue. */
   #inTurn(clusterId: string, work: () => Promise<boolean>): Promise<boolean> {
     const done = this.#queue

@@ -1,7 +1,6 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
 import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
-import type { DiskSample, HostSample, NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { share } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
+import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientsFigure } from '../status/clients-view.ts';
@@ -11,6 +10,7 @@ import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
 import type { Observations } from './observations.ts';
 import { Frame } from './rings/frame.ts';
+import { diskSources, hostSources, nodeSources, readSample } from './sources.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */
 export const RECENT_MS = 2000;
@@ -47,7 +47,7 @@ export function figuresOfSample(
 }
 
 function putNode(frame: Frame, sample: NodeSample, rates: NodeObservation | null): void {
-  frame.put(sample.nodeId, { ...nodeFigures(sample), ...rates?.clientRates, writesPerSecond: rates?.writesPerSecond });
+  frame.put(sample.nodeId, { ...readSample(nodeSources, 'live', sample), ...rates?.clientRates, writesPerSecond: rates?.writesPerSecond });
 }
 
 function putHost(
@@ -56,49 +56,9 @@ function putHost(
 ): void {
   const { hostId, besides } = host;
   const { sample } = host.observation;
-  const data = sample.disks.find((disk) => disk.holdsData) ?? sample.disks[0];
-  frame.put(hostId, {
-    ...hostFigures(sample),
-    ...besides,
-    diskUsedRatio: data ? share(data.totalBytes, data.freeBytes) : null,
-  });
+  frame.put(hostId, { ...readSample(hostSources, 'live', sample), ...besides });
   for (const disk of sample.disks.slice(0, MOST_DISKS))
-    frame.put(diskSubject(hostId, disk.mountPoint), diskFigures(disk));
-}
-
-function hostFigures(sample: HostSample) {
-  const { cpu, memory, io } = sample.pressure;
-  return {
-    cpuRatio: sample.cpuRatio,
-    load1: sample.load1,
-    memoryUsedRatio: share(sample.memoryTotalBytes, sample.memoryAvailableBytes),
-    networkReceiveBytesPerSecond: sample.networkReceiveBytesPerSecond,
-    networkSendBytesPerSecond: sample.networkSendBytesPerSecond,
-    cpuPressureRatio: ratioOf(cpu?.someAvg10),
-    memoryPressureRatio: ratioOf(memory?.someAvg10),
-    memoryStallRatio: ratioOf(memory?.fullAvg10),
-    ioPressureRatio: ratioOf(io?.someAvg10),
-    ioStallRatio: ratioOf(io?.fullAvg10),
-  };
-}
-
-function diskFigures(disk: DiskSample) {
-  return {
-    usedRatio: share(disk.totalBytes, disk.freeBytes),
-    inodesUsedRatio: share(disk.inodesTotal, disk.inodesFree),
-    flushLatencyMs: disk.flushLatencyMs,
-    queueDepth: disk.queueDepth,
-    readLatencyMs: disk.readLatencyMs,
-    writeLatencyMs: disk.writeLatencyMs,
-    busyRatio: disk.busyRatio,
-    readBytesPerSecond: disk.readBytesPerSecond,
-    writeBytesPerSecond: disk.writeBytesPerSecond,
-  };
-}
-
-/** The kernel reports percent. */
-function ratioOf(percent: number | null | undefined): number | null {
-  return percent === null || percent === undefined ? null : percent / 100;
+    frame.put(diskSubject(hostId, disk.mountPoint), readSample(diskSources, 'live', disk));
 }
 
 function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): void {
@@ -118,32 +78,4 @@ function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): 
     ballot: status.leader?.ballot ?? null,
     clientService: clientsFigure(status),
   });
-}
-
-function nodeFigures(sample: NodeSample) {
-  const roundTrips = sample.peers.flatMap(({ connected, roundTripMs }) => (connected ? (roundTripMs ?? []) : []));
-  return {
-    decidedUpTo: sample.decidedUpTo,
-    appliedUpTo: sample.appliedUpTo,
-    commitP50Ms: sample.commitLatency.p50Ms,
-    commitP99Ms: sample.commitLatency.p99Ms,
-    fsyncP50Ms: sample.fsyncLatency.p50Ms,
-    fsyncP99Ms: sample.fsyncLatency.p99Ms,
-    believedLeader: sample.believedLeader,
-    leaderBallot: sample.leaderBallot,
-    pendingRequests: sample.queues.pendingRequests,
-    undecidedSlots: sample.queues.undecidedSlots,
-    eventLoopLagMs: sample.eventLoopLagMs,
-    dataBytes: sample.dataBytes,
-    residentBytes: sample.residentBytes,
-    callP50Ms: sample.callLatency?.p50Ms,
-    callP99Ms: sample.callLatency?.p99Ms,
-    connections: sample.clients?.connections,
-    watchers: sample.clients?.watchers,
-    databaseBytes: sample.store?.bytes,
-    quotaUsedRatio: sample.store?.quotaBytes ? sample.store.bytes / sample.store.quotaBytes : null,
-    keys: sample.keys,
-    leases: sample.leases,
-    slowestPeerMs: roundTrips.length === 0 ? null : Math.max(...roundTrips),
-  };
 }

@@ -6,7 +6,7 @@ import type { HostContext } from '../../hosts/registry/context.ts';
 import { answerHistory, type HistoryParts } from './history-answers.ts';
 
 export interface FillingParts extends HistoryParts, Pick<HostContext, 'agents'> {
-  readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]> };
+  readonly gaps: { fill(clusterId: string, period: Period): Promise<string[]>; loading(clusterId: string): Period[] };
 }
 
 export async function filledAnswer(parts: FillingParts, question: HistoryQuestion): Promise<HistoryBatch> {

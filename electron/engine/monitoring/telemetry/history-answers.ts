@@ -1,12 +1,13 @@
 /** Answers the contract's calls about history. */
 
 import * as z from 'zod';
-import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus } from '../../../contract/history.ts';
+import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus, Membership } from '../../../contract/history.ts';
 import { metricsOf, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { History } from './history.ts';
+import { membershipsOf } from './memberships.ts';
 import { openMetrics } from './open-metrics.ts';
 import { prometheusHistory } from './prometheus/prometheus-history.ts';
 import { PrometheusServer } from './prometheus/server.ts';
@@ -30,11 +31,10 @@ export async function answerHistory(parts: HistoryParts, question: HistoryQuesti
 export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCatalogue> {
   const { history } = parts;
   const filed = (await history.store?.facts().catch(() => null))?.subjects ?? [];
+  const clusterIds = parts.store.listClusters().map(({ clusterId }) => clusterId);
+  const members = clusterIds.flatMap((clusterId) => membershipsOf(parts, clusterId));
   // Their history may still be only in the flight records.
-  const recorded = parts.store
-    .listClusters()
-    .flatMap(({ clusterId }) => parts.store.listMembers(clusterId))
-    .flatMap(({ clusterId, nodeId, hostId }) => [clusterId, nodeId, hostId]);
+  const recorded = [...clusterIds, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])];
   const subjects = [...new Set([...filed, ...recorded, ...history.rings.subjects()])].sort();
   return {
     metrics: subjectKinds.flatMap((kind) =>
@@ -42,7 +42,7 @@ export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCata
     ),
     subjects: subjects.flatMap((subject) => {
       const kind = subjectKindOf(subject);
-      return kind === null ? [] : [{ subject, kind, name: nameOf(parts, subject) }];
+      return kind === null ? [] : [{ subject, kind, ...describe(parts, subject, members) }];
     }),
   };
 }
@@ -106,9 +106,13 @@ export async function historyStatus(parts: HistoryParts, path: string): Promise<
   };
 }
 
-/** Name of a subject for people. Its id, if it is no longer in the fleet. */
-function nameOf({ store }: HistoryParts, subject: string): string {
+/** A subject's name, or its id if the name is forgotten. A former node or host also has its tenure. */
+function describe({ store }: HistoryParts, subject: string, members: readonly Membership[]) {
   const [id = '', ...mount] = subject.split(':');
-  const name = store.getHost(id)?.name ?? store.getMember(id)?.name ?? store.getCluster(id)?.name ?? id;
-  return mount.length === 0 ? name : `${name}:${mount.join(':')}`;
+  const named = (name: string) => ({ name: [name, ...mount].join(':') });
+  const present = store.getHost(id) ?? store.getMember(id) ?? store.getCluster(id);
+  const former = members.findLast(({ nodeId, hostId }) => nodeId === id || hostId === id);
+  if (present || !former) return named(present?.name ?? id);
+  const { joinedAtUnixMs, leftAtUnixMs } = former;
+  return former.nodeId === id ? { ...named(former.name), joinedAtUnixMs, leftAtUnixMs } : { ...named(former.hostName), leftAtUnixMs };
 }

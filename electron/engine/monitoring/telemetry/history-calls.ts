@@ -3,6 +3,7 @@ import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../..
 import { type FillingParts, filledAnswer } from './filled-answer.ts';
 import { answerHistory, exportHistory, historyCatalogue, historyStatus, setPrometheus } from './history-answers.ts';
 import type { Marks } from './marks.ts';
+import { membershipsOf } from './memberships.ts';
 import { liveSeries } from './series.ts';
 
 const os = implement(historyCalls);
@@ -17,6 +18,13 @@ export function historyHandlers(parts: HistoryCallParts) {
   const { history, historyPath, recordedFaults } = parts;
   return os.router({
     catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
+    coverage: os.coverage.handler(() =>
+      parts.store.listClusters().map(({ clusterId }) => ({
+        clusterId,
+        members: membershipsOf(parts, clusterId),
+        loading: parts.gaps.loading(clusterId),
+      })),
+    ),
     query: os.query.handler(({ input }) =>
       input.fillsGaps && input.source === 'own' ? filledAnswer(parts, input) : answerHistory(parts, input),
     ),

@@ -1,5 +1,5 @@
 /** The subscription of charts: first the history of a time window, then one row per second. */
-import { clusterMetrics, hostMetrics, nodeMetrics, type SeriesBatch, seriesKey } from '../../../contract/series.ts';
+import { type SeriesBatch, seriesKey } from '../../../contract/series.ts';
 import { latest } from '../../state/basics/latest.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { History } from './history.ts';
@@ -9,6 +9,35 @@ import { queryHistory } from './query.ts';
 export const MAX_POINTS = 600;
 /** After this many appended rows, the whole window is sent again. This limits the reader's memory. */
 const APPENDS_BEFORE_RESET = 300;
+
+/** What the released call `clusters.series` returns. New metrics are not added here. */
+const nodeMetrics = [
+  'decidedUpTo',
+  'appliedUpTo',
+  'commitP50Ms',
+  'commitP99Ms',
+  'fsyncP50Ms',
+  'fsyncP99Ms',
+  'writesPerSecond',
+  'believedLeader',
+  'leaderBallot',
+  'callP50Ms',
+  'callP99Ms',
+  'clientReceiveBytesPerSecond',
+  'clientSendBytesPerSecond',
+  'connections',
+  'watchers',
+] as const;
+const hostMetrics = ['cpuRatio', 'memoryUsedRatio', 'diskUsedRatio', 'load1'] as const;
+const clusterMetrics = [
+  'writesPerSecond',
+  'leader',
+  'ballot',
+  'callsPerSecond',
+  'failedCallsPerSecond',
+  'refusedHandshakesPerSecond',
+  'clientService',
+] as const;
 
 export interface SeriesRequest {
   readonly history: History;

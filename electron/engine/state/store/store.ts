@@ -9,6 +9,7 @@
 import { statSync } from 'node:fs';
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
+import type { ClusterPeriod } from '../../../contract/incidents.ts';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/timeline-event.ts';
 import { Listeners } from '../basics/listeners.ts';
@@ -159,7 +160,7 @@ export class FleetStore {
   removeCluster(clusterId: string): void {
     this.#write("DELETE FROM documents WHERE kind = 'plan' AND doc ->> '$.draft.clusterId' = ?", [clusterId]);
     this.#write(
-      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal', 'auditCopies') AND key = ?",
+      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'historyBacklog', 'watchedPorts', 'brokenPaths', 'rehearsal', 'auditCopies', 'memberships') AND key = ?",
       [clusterId],
     );
     this.putUnfinishedChanges(clusterId, []);
@@ -327,13 +328,13 @@ export class FleetStore {
     );
   }
 
-  /** The first events of a cluster and of its hosts in a period, oldest first. */
-  listEventsIn(period: { clusterId: string; fromUnixMs: number; toUnixMs: number }, limit: number): TimelineEvent[] {
+  /** The first events of a cluster and of these hosts in a period, oldest first. */
+  listEventsIn({ clusterId, fromUnixMs, toUnixMs }: ClusterPeriod, hostIds: string[], limit: number): TimelineEvent[] {
     const sql = `SELECT json_set(doc, '$.eventId', event_id) AS doc, doc ->> '$.atUnixMs' AS at FROM events
       WHERE at BETWEEN ?2 AND ?3 AND (cluster_id = ?1
-        OR cluster_id IS NULL AND doc ->> '$.hostId' IN (SELECT host_id FROM members WHERE cluster_id = ?1))
+        OR cluster_id IS NULL AND doc ->> '$.hostId' IN (SELECT value FROM json_each(?5)))
       ORDER BY at, event_id LIMIT ?4`;
-    return this.#read(timelineEventSchema, sql, period.clusterId, period.fromUnixMs, period.toUnixMs, limit);
+    return this.#read(timelineEventSchema, sql, clusterId, fromUnixMs, toUnixMs, limit, JSON.stringify(hostIds));
   }
 
   /** `atUnixMs` defaults to now. */

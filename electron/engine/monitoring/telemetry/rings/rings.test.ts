@@ -120,8 +120,17 @@ describe('downsampling', () => {
     const merged = downsample({ atUnixMs: values.map((_, at) => at), series }, 2, true);
     expect(Object.values(merged.series)).toEqual([
       [3, 4.5],
-      [1, 6],
+      [6, 5],
     ]);
+  });
+
+  it.each(['leader', 'clientService'])('keeps one second without %s, also beside a gap', (metric) => {
+    const { atUnixMs } = columns(() => 0);
+    const values = atUnixMs.map((_, at) => (at === 1201 ? 0 : at > 1203 ? Number.NaN : 2));
+    const key = `c-00000001/${metric}`;
+    for (const maxPoints of [2, 50, 600])
+      for (const mean of [false, true])
+        expect(downsample({ atUnixMs, series: new Map([[key, values]]) }, maxPoints, mean).series[key]).toContain(0);
   });
 
   it('keeps a rising series rising', () => {

@@ -3,15 +3,13 @@
  * values and four for others. NaN: unknown. Memory and the history file use the same rows, so no objects are
  * allocated for single figures.
  */
-import { metricsOf, type SubjectKind, subjectKinds } from '../../../../contract/metrics.ts';
+import { type MergeRule, mergeRuleOf, metricsOf, type SubjectKind, subjectKinds } from '../../../../contract/metrics.ts';
 
 interface Field {
   readonly name: string;
   readonly offset: number;
   readonly bytes: 4 | 8;
-  /** The value is an id. So the last one represents a longer interval, not the mean. */
-  readonly names: boolean;
-  readonly keepsLowest: boolean;
+  readonly merge: MergeRule;
 }
 
 export class RowLayout {
@@ -24,8 +22,7 @@ export class RowLayout {
     this.#kind = kind;
     let offset = 0;
     this.fields = metricsOf(kind).map(([name, metric]) => {
-      const { exact, names = false, keepsLowest = !names } = metric;
-      const field = { name, offset, bytes: exact ? 8 : 4, names, keepsLowest } as const;
+      const field = { name, offset, bytes: metric.exact ? 8 : 4, merge: mergeRuleOf(name) } as const;
       offset += field.bytes;
       return field;
     });

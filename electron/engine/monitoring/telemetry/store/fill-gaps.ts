@@ -1,4 +1,4 @@
-/** Adds past seconds to the history file. Known values stay. */
+/** Adds past seconds to the history file. Known values stay, but an interval gains the outage of a missed second. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { SubjectKind } from '../../../../contract/metrics.ts';
 import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
@@ -55,10 +55,14 @@ function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, second
       const kind = kinds.get(subjectId);
       const known = get.get(subjectId, begin)?.['row'] as Uint8Array | undefined;
       // A console may have seen only a moment of an hour, so an hour takes the peaks of both.
-      if (!kind || (known && name !== 'hours')) continue;
+      const isKept = known !== undefined && name !== 'hours';
+      if (!kind || (isKept && kind !== 'cluster')) continue;
       const rollup = new Rollup(layoutOf(kind));
       if (known) rollup.addCombined(known);
-      for (const row of rows) rollup.add(row.view, row);
+      for (const row of rows) {
+ if (isKept) rollup.addOutage(row.view, row);
+ else rollup.add(row.view, row);
+}
       if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
     }
 }

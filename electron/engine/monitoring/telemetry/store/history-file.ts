@@ -80,6 +80,10 @@ export class HistoryFile {
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
   addPast({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
     this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
+    // An unfinished interval replaces its row in the file when it ends.
+    for (const { tier, begin, rollups } of this.#intervals)
+      for (const { rows } of seconds.filter(({ at }) => beginOf(tier, at) === begin))
+        for (const row of rowsIn(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);
   }
 
   /** One transaction for the new subjects and the work. */

@@ -42,7 +42,7 @@ export class HistoryReader {
   }
 
   /**
-   * Two values per interval: the lowest at its start, the highest in its middle. With `mean`, both are the mean.
+   * Two values per interval: the lowest at its start, the highest in its middle. With `mean`, both are a quantity's mean.
    * `open` returns the unfinished interval.
    */
   steps(
@@ -65,8 +65,9 @@ export class HistoryReader {
         for (const { key, layout, index } of wanted) {
           const column = columns.get(key);
           if (!column || place < 0 || place >= column.length) continue;
-          column[place] = layout.read(aspects.view, mean ? aspects.mean : aspects.lowest, index);
-          column[place + 1] = layout.read(aspects.view, mean ? aspects.mean : aspects.highest, index);
+          const isMean = mean && !layout.fields[index]?.merge.isState;
+          column[place] = layout.read(aspects.view, isMean ? aspects.mean : aspects.lowest, index);
+          column[place + 1] = layout.read(aspects.view, isMean ? aspects.mean : aspects.highest, index);
         }
       };
       const period = { subjectId, from: first, to: first + length * tier.stepSeconds - 1 };

@@ -1,6 +1,6 @@
 /**
- * Combines several seconds into one row: the lowest, highest and mean value of each metric. For ids, such as the
- * leader's, the last value. If a metric has no values, it stays unknown.
+ * Combines several seconds into one row: the lowest, highest and mean value of each metric. A state, such as the
+ * leader, follows its merge rule. If a metric has no values, it stays unknown.
  */
 import type { RowLayout } from '../rings/row-layout.ts';
 
@@ -43,14 +43,25 @@ export class Rollup {
       });
   }
 
+  /** Adds only the outage, if any, of a second that became known later. */
+  addOutage(view: DataView, row: { readonly at: number; readonly rowBytes: number }): void {
+    for (const [index, { merge }] of this.#layout.fields.entries()) {
+      const value = this.#layout.readUnrounded(view, row, index);
+      if (!merge.isState || Number.isNaN(value)) continue;
+      if (this.#count[index] === 0) this.#take(index, { lowest: value, highest: value, mean: value });
+      else this.#lowest[index] = merge.low(value, this.#lowest[index] ?? value);
+    }
+  }
+
   #take(index: number, { lowest, highest, mean }: { lowest: number; highest: number; mean: number }): void {
-    if (Number.isNaN(mean)) return;
-    const { names, keepsLowest } = this.#layout.fields[index] ?? {};
+    const field = this.#layout.fields[index];
+    if (field === undefined || Number.isNaN(mean)) return;
+    const { isState, low, high } = field.merge;
     const isFirst = this.#count[index] === 0;
-    this.#lowest[index] = isFirst || !keepsLowest ? lowest : Math.min(this.#lowest[index] ?? lowest, lowest);
-    this.#highest[index] = isFirst || names ? highest : Math.max(this.#highest[index] ?? highest, highest);
-    this.#sum[index] = (names ? 0 : (this.#sum[index] ?? 0)) + mean;
-    this.#count[index] = names ? 1 : (this.#count[index] ?? 0) + 1;
+    this.#lowest[index] = isFirst ? lowest : low(this.#lowest[index] ?? lowest, lowest);
+    this.#highest[index] = isFirst ? highest : high(this.#highest[index] ?? highest, highest);
+    this.#sum[index] = (isState ? 0 : (this.#sum[index] ?? 0)) + mean;
+    this.#count[index] = isState ? 1 : (this.#count[index] ?? 0) + 1;
   }
 
   get isEmpty(): boolean {

@@ -1,0 +1,76 @@
+/** Remembers which nodes and hosts a cluster had when, so that their history outlasts them. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { type Membership, membershipSchema } from '../../../contract/history.ts';
+import type { HostContext } from '../../hosts/registry/context.ts';
+import { OLDEST_SECONDS } from './store/tiers.ts';
+
+/** A document for each cluster. */
+const MEMBERSHIPS = 'memberships';
+const storedSchema = z.array(membershipSchema);
+const MAX_SEARCHED_EVENTS = 20_000;
+
+type Parts = Pick<HostContext, 'store' | 'clock'>;
+type Placed = Pick<Membership, 'nodeId' | 'hostId'>;
+
+const isSame = (a: Placed, b: Placed) => a.nodeId === b.nodeId && a.hostId === b.hostId;
+
+/** Present and former members, by member slot. A change that has not been saved yet is dated now. */
+export function membershipsOf(parts: Parts, clusterId: string): Membership[] {
+  const { store, clock } = parts;
+  const known = store.getDocument(MEMBERSHIPS, clusterId, storedSchema) ?? inTimeline(parts, clusterId);
+  const isFirstGeneration = store.getCluster(clusterId)?.generation === undefined;
+  const present = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId, joined }): Membership => {
+    const member = { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId };
+    const { joinedAtUnixMs } = known.find((one) => isSame(one, member)) ?? { joinedAtUnixMs: clock() };
+    const isFounder = isFirstGeneration && joined === null;
+    return isFounder || joinedAtUnixMs === undefined ? member : { ...member, joinedAtUnixMs };
+  });
+  const former = known
+    .filter((one) => !present.some((member) => isSame(one, member)))
+    .map((one) => ({ ...one, leftAtUnixMs: one.leftAtUnixMs ?? clock() }))
+    .filter(({ leftAtUnixMs }) => clock() - leftAtUnixMs < OLDEST_SECONDS * 1000);
+  return [...former, ...present].sort((a, b) => a.memberSlot - b.memberSlot);
+}
+
+/** Call it after each change of the fleet. */
+export function saveMemberships(parts: Parts): void {
+  for (const { clusterId } of parts.store.listClusters()) save(parts, clusterId, membershipsOf(parts, clusterId));
+}
+
+/** A console learns late of a node that another console has added. The node's flight record shows since when it ran. */
+export function backdateMemberships(
+  parts: Parts,
+  clusterId: string,
+  records: readonly (Placed & { readonly samples: readonly { readonly atUnixMs: number }[] })[],
+): void {
+  const memberships = membershipsOf(parts, clusterId).map((one) => {
+    const firstUnixMs = records.find((record) => isSame(record, one))?.samples[0]?.atUnixMs ?? Infinity;
+    return firstUnixMs < (one.joinedAtUnixMs ?? 0) ? { ...one, joinedAtUnixMs: firstUnixMs } : one;
+  });
+  if (parts.store.getCluster(clusterId) !== null) save(parts, clusterId, memberships);
+}
+
+function save({ store }: Parts, clusterId: string, memberships: Membership[]): void {
+  if (!isDeepStrictEqual(memberships, store.getDocument(MEMBERSHIPS, clusterId, storedSchema)))
+    store.putDocument(MEMBERSHIPS, clusterId, memberships);
+}
+
+/** Releases up to 0.5.0 kept no memberships. Their timeline has the first and the last event of each node. */
+function inTimeline({ store }: Parts, clusterId: string): Membership[] {
+  const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
+  return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
+    const { subject: name, hostId } = own.find((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};
+    if (!nodeId || !name || !hostId) return [];
+    const times = own.map(({ atUnixMs }) => atUnixMs);
+    return {
+      memberSlot: Number(name.slice('node-'.length)),
+      nodeId,
+      name,
+      hostId,
+      hostName: store.getHost(hostId)?.name ?? hostId,
+      ...(events.length < MAX_SEARCHED_EVENTS && { joinedAtUnixMs: Math.min(...times) }),
+      leftAtUnixMs: Math.max(...times),
+    };
+  });
+}
