@@ -17,12 +17,14 @@ import { keepLinksHere } from './route/router.ts';
 import { App, BundleApp } from './shell/app.tsx';
 import { reopenLastScreen } from './shell/last-screen.ts';
 import { followTheme } from './shell/theme.ts';
+import { watchAttention } from './state/attention.ts';
 import { queryClient } from './state/calls.ts';
 import { connect } from './state/connection.ts';
 import { desktop } from './state/desktop.ts';
 import './ui/theme.css';
 
 followTheme();
+watchAttention();
 takeDroppedBundles();
 const isBundleOnly = location.search === BUNDLE_PAGE;
 if (isBundleOnly) void openBundle(fetch(BUNDLE_PATH).then((answer) => answer.blob()));

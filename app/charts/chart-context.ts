@@ -1,7 +1,9 @@
 /** State that the charts of a panel share: the recording, its period, and the moment under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
 import type { Bundle } from '../../electron/contract/bundle.ts';
-import type { FaultPeriod, Mark } from '../../electron/contract/history.ts';
+import type { FaultPeriod, Mark, Membership } from '../../electron/contract/history.ts';
+import type { Happenings, Incident } from '../../electron/contract/incidents.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import type { Recording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
 
@@ -23,9 +25,9 @@ export interface Inquiry {
   readonly bundle: Bundle | null;
   /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
-  /** Shown above the panel's own lanes and below them, with the series that they need. */
+  readonly happenings: Happenings;
+  /** Shown above the panel's own charts, with the series that it needs. */
   readonly proof: ReactNode;
-  readonly lanes: ReactNode;
   readonly series: readonly string[];
   /** Called for a click on the charts. */
   readonly onPick: (atUnixMs: number) => void;
@@ -39,15 +41,28 @@ interface About {
   readonly clusterId: string | null;
   readonly faults: readonly FaultPeriod[];
   readonly marks: readonly Mark[];
+  readonly incidents: readonly Incident[];
+  /** The nodes of the period, which the panel's legend names. */
+  readonly members: readonly Membership[];
+  /** A gap in these periods may yet be filled. */
+  readonly loading: readonly Period[];
 }
 
-export const AboutContext = createContext<About>({ subject: '', clusterId: null, faults: [], marks: [] });
+export const AboutContext = createContext<About>({
+  subject: '',
+  clusterId: null,
+  faults: [],
+  marks: [],
+  incidents: [],
+  members: [],
+  loading: [],
+});
 
-/** The panel's controls of the period. A chart that is opened large shows them too. */
+/** The panel's controls and lanes. A chart that is opened large shows them too. */
 export const ControlsContext = createContext<ReactNode>(null);
 
 /** The time under the pointer, on the engine's clock. null: none, so charts show their latest values. */
 export const pointedAt = createStore<number | null>(null);
 
-/** The margins of everything that lies on a time axis. The left one holds the value axis. */
-export const onAxis = 'mr-3.5 ml-15';
+/** The margins of the panel's time axis. The left one holds the names of lanes. */
+export const onAxis = 'mr-4 ml-24';

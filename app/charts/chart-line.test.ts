@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { rowsOf } from '../live/rows.ts';
-import { figureOf } from './chart-line.ts';
+import { figureOf, isUnknown } from './chart-line.ts';
 
 const line = { series: 'n/fsyncP99Ms', name: 'node-1', colour: 'red', group: 1, idleWhile: 'n/decidedUpTo' };
 
@@ -12,4 +12,11 @@ it.each([
 ])('says %j as %s', (series, words) => {
   const [row] = rowsOf({ atUnixMs: [1], series });
   expect(figureOf(line, row, (value) => `${value} ms`)).toBe(words);
+});
+
+it('calls a node unknown only while it is a member', () => {
+  const member = { ...line, joinedAtUnixMs: 2, leftAtUnixMs: 4 };
+  const rows = rowsOf({ atUnixMs: [1, 3, 5], series: {} });
+  expect(rows.map((row) => figureOf(member, row, String))).toEqual(['–', 'unknown', '–']);
+  expect(rows.map((row) => isUnknown([member], row))).toEqual([false, true, false]);
 });

@@ -1,36 +1,40 @@
 /** Charts of one period, with one crosshair. The period is part of the address. */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { Membership } from '../../electron/contract/history.ts';
+import { concerns } from '../../electron/contract/incidents.ts';
 import { recordingIn } from '../live/bundle.ts';
+import { useCoverage } from '../live/coverage.ts';
 import { useFaultPeriods } from '../live/fault-periods.ts';
 import { fleet } from '../live/fleet.ts';
+import { incidents } from '../live/incidents/incidents.ts';
 import { useMarks } from '../live/marks.ts';
 import { momentIn, type PeriodChoice, parseChoice } from '../live/period-choice.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useAtNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
-import { cn } from '../ui/class-names.ts';
 import { sinceBirth } from './birth.ts';
 import {
   AboutContext,
   ControlsContext,
   EarlierContext,
   InquiryContext,
-  onAxis,
   pointedAt,
   RecordingContext,
 } from './chart-context.ts';
 import { Crosshair, CrosshairKeys } from './crosshair.tsx';
 import { EventLane } from './event-lane.tsx';
-import { singledOut } from './highlight.ts';
+import { NodeLegend } from './legend.tsx';
 import { reignSeries } from './reigns.ts';
-import { TimeAxis } from './time-axis-row.tsx';
+import { ZonedTimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
+import { singledOut } from './use-chart.ts';
 
 /** The period that is read of a young cluster grows in these steps. */
 const GROWTH_MS = 5 * 60_000;
 const FEW_SAMPLES = 10;
+const none: readonly never[] = [];
 
 interface ChartPanelProps {
   /** Name of the cluster or host. */
@@ -41,59 +45,77 @@ interface ChartPanelProps {
   clusterId: string | null;
   /** The subject is this host, whose history may be older than the cluster. */
   hostId?: string;
-  /** Shown beside the selection of the period. */
-  aside?: ReactNode;
+  /** The nodes of the period. */
+  members: readonly Membership[];
   lanes?: ReactNode;
   children: ReactNode;
 }
 
 export function ChartPanel(props: ChartPanelProps) {
-  const { subject, clusterId, aside, lanes, children } = props;
+  const { subject, clusterId, members, lanes, children } = props;
   const query = useRouteQuery();
   const choice = useMemo(() => parseChoice(query), [query]);
   const inquiry = useContext(InquiryContext);
-  const { recording, earlier } = useRecordings(props, choice);
+  const bundle = inquiry?.bundle ?? null;
+  const live = bundle === null ? clusterId : null;
+  const loading = useCoverage(live !== null)?.find((one) => one.clusterId === live)?.loading ?? none;
+  const { recording, earlier } = useRecordings(props, choice, JSON.stringify(loading));
   const latest = useRef(recording);
   useEffect(() => {
     latest.current = recording;
   });
   useSelections(momentIn(query));
-  const bundle = inquiry?.bundle ?? null;
-  const live = bundle === null ? clusterId : null;
   const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useMarks(live)];
   const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
-  const about = useMemo(() => ({ subject, clusterId, faults, marks }), [subject, clusterId, faults, marks]);
+  const [known, happenings] = [useStore(incidents), inquiry?.happenings];
+  const about = useMemo(() => {
+    const notes = (happenings?.notes ?? []).map(({ text, atUnixMs }) => ({
+      title: `Note: ${text}`,
+      fromUnixMs: atUnixMs,
+      toUnixMs: atUnixMs,
+    }));
+    const own = happenings?.incidents ?? known.filter((one) => concerns(one, clusterId ?? '', members));
+    return { subject, clusterId, members, loading, faults, marks: [...marks, ...notes], incidents: own };
+  }, [subject, clusterId, members, loading, faults, marks, known, happenings]);
   const isLoading = recording === null || recording.isOutdated === true;
   const controls = useMemo(
-    () => <TimeBar choice={choice} clusterId={clusterId} aside={aside} isLoading={isLoading} latest={latest} />,
-    [choice, clusterId, aside, isLoading],
+    () => (
+      <>
+        <div className="sticky top-(--status-height) z-20 flex flex-wrap items-center gap-x-2 gap-y-1 rounded-t-lg bg-panel px-4 py-2">
+          <TimeBar choice={choice} clusterId={clusterId} isLoading={isLoading} latest={latest} />
+          <span className="ml-auto flex flex-wrap gap-x-1">
+            <NodeLegend />
+          </span>
+        </div>
+        <ZonedTimeAxis />
+        <EventLane>
+          <Crosshair />
+        </EventLane>
+        {lanes}
+      </>
+    ),
+    [choice, clusterId, isLoading, lanes],
   );
   return (
     <RecordingContext value={recording}>
-      <section aria-label="Over time" className="surface relative flex flex-col pb-1" data-testid="charts">
-        <div className="sticky top-(--status-height) z-20 rounded-t-lg bg-panel">{controls}</div>
-        <CrosshairKeys />
-        {recording?.notice && (
-          <p role="alert" className="mb-1 bg-warnwash px-3.5 py-1.5 text-warn">
-            {recording.notice}
-          </p>
-        )}
-        {inquiry === null && recording && <Resolution recording={recording} />}
-        <AboutContext value={about}>
+      <AboutContext value={about}>
+        <section aria-label="Over time" className="surface relative" data-testid="charts">
+          {controls}
+          <CrosshairKeys />
+          {recording?.notice && (
+            <p role="alert" className="bg-warnwash px-4 py-1.5 text-warn">
+              {recording.notice}
+            </p>
+          )}
+          {inquiry === null && recording && <Resolution recording={recording} />}
           <ControlsContext value={controls}>
             <EarlierContext value={earlier}>
               {inquiry?.proof}
-              <TimeAxis className={cn('relative shrink-0', onAxis)} />
-              <EventLane>
-                <Crosshair />
-              </EventLane>
-              {lanes}
-              {inquiry?.lanes}
               {children}
             </EarlierContext>
           </ControlsContext>
-        </AboutContext>
-      </section>
+        </section>
+      </AboutContext>
     </RecordingContext>
   );
 }
@@ -118,10 +140,16 @@ function useSelections(heldUnixMs: number | null): void {
   useEffect(() => () => singledOut.set(null), []);
 }
 
-function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: PeriodChoice) {
+function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: PeriodChoice, revision: string) {
   const { bundle = null, earlierByMs = 0, series: more } = useContext(InquiryContext) ?? {};
   const wanted = useMemo(
-    () => [...new Set([...series, ...(more ?? []), ...(clusterId === null ? [] : reignSeries(clusterId))])],
+    () => [
+      ...new Set([
+        ...series,
+        ...(more ?? []),
+        ...(clusterId === null ? [] : [...reignSeries(clusterId), `${clusterId}/clientService`]),
+      ]),
+    ],
     [series, more, clusterId],
   );
   const createdAt = useStore(
@@ -134,7 +162,7 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
     choice.kind === 'latest' && hostId === undefined
       ? { ...choice, lengthMs: Math.min(choice.lengthMs, ageMs) }
       : choice;
-  const read = useRecording(wanted, bundle === null ? asked : null);
+  const read = useRecording(wanted, bundle === null ? asked : null, revision);
   const recording = useMemo(() => {
     if (bundle !== null) return recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
     const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;

@@ -11,6 +11,7 @@ import { createStore, useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 import { InquiryContext, pointedAt, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
+import type { Span } from './spans.tsx';
 import { momentText, percentAt, placeOf } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
@@ -36,7 +37,13 @@ function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) =
 }
 
 /** Covers one plot or lane. */
-export function Crosshair({ renderValues }: { renderValues?: (atUnixMs: number) => ReactNode }) {
+export function Crosshair({
+  notes = [],
+  renderValues,
+}: {
+  notes?: readonly Span[];
+  renderValues?: (atUnixMs: number) => ReactNode;
+}) {
   const axis = useShownRecording();
   const [at, from] = [useStore(pointedAt), useStore(anchor)];
   const [isHovered, setIsHovered] = useState(false);
@@ -77,20 +84,26 @@ export function Crosshair({ renderValues }: { renderValues?: (atUnixMs: number) 
       {at !== null && (
         <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${percentAt(at, axis)}%` }} />
       )}
-      {at !== null && from === null && isHovered && <Tooltip at={at}>{renderValues?.(at)}</Tooltip>}
+      {at !== null && from === null && isHovered && (
+        <Tooltip at={at} notes={notes}>
+          {renderValues?.(at)}
+        </Tooltip>
+      )}
     </div>
   );
 }
 
-function Tooltip({ at, children }: { at: number; children: ReactNode }) {
+function Tooltip({ at, notes, children }: { at: number; notes: readonly Span[]; children: ReactNode }) {
   const axis = useShownRecording();
   const nearMs = (axis.toUnixMs - axis.fromUnixMs) * LEAST_DRAG;
-  const events = useEventSpans().filter((one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs);
+  const events = [...notes, ...useEventSpans()].filter(
+    (one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs,
+  );
   const percent = percentAt(at, axis);
   return (
     <div
       data-testid="chart-values"
-      className="surface pointer-events-none absolute bottom-0 z-30 mx-2.5 w-max max-w-72 border-edge px-2 py-1 text-dim shadow-lg"
+      className="surface pointer-events-none absolute top-0 z-30 mx-2.5 w-max max-w-72 border-edge px-2 py-1 text-xs text-dim shadow-lg"
       style={percent > 40 ? { right: `${100 - percent}%` } : { left: `${percent}%` }}
     >
       <p className="font-semibold text-text">{momentText(at, axis)}</p>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { figureNear } from './chart-line.ts';
-import { bridgesOf, dotsOf, peaksOf, pointsOf, stripesOf } from './curves.ts';
+import { bridgesOf, dotsOf, peaksOf, pointsOf } from './curves.ts';
 import { recorded } from './recording-under-test.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null, idleWhile: 'alive' };
@@ -27,10 +27,6 @@ it('joins rare requests, but not across a long idle time', () => {
 
 it('omits rows before the period', () => {
   expect(pointsOf({ ...recorded({ a: '15.' }), fromUnixMs: 1000 }, line, range)).toEqual([{ x: 0, y: 0 }]);
-});
-
-it('gives each of two equal curves its own part', () => {
-  expect([0, 1].map((place) => stripesOf(points('555'), place, 2))).toEqual(['M0,0L500,0', 'M500,0L1000,0']);
 });
 
 it('keeps the highest values of a long period, and all of a short one', () => {

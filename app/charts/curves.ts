@@ -11,7 +11,6 @@ export const HEIGHT = 100;
 const IDLE_JOINED_MS = 12_000;
 /** A pair of rows that covers this long holds a lowest and a highest value. */
 const MERGED_FROM_MS = 4000;
-const STRIPE_WIDTH = 14;
 
 /** `y` null: the curve is interrupted. */
 export interface Point {
@@ -64,14 +63,6 @@ export function dotsOf(points: readonly Point[]): string {
 /** A path across each gap. */
 export function bridgesOf(points: readonly Point[]): string {
   return points.map(({ y }, at) => (y === null ? segment(points[at - 1], points[at + 1]) : '')).join('');
-}
-
-/** Each of `count` curves has its own stripes of the plot, in which it lies on top. So curves that coincide alternate. */
-export function stripesOf(points: readonly Point[], place: number, count: number): string {
-  const width = Math.max(STRIPE_WIDTH, WIDTH / Math.max(1, points.length - 1));
-  return points
-    .map((one, at) => (Math.round(one.x / width) % count === place ? segment(one, points[at + 1]) : ''))
-    .join('');
 }
 
 function segment(from: Point | undefined, to: Point | undefined): string {

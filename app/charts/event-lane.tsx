@@ -1,23 +1,35 @@
-/** The names of faults and changes, at their times. */
+/** The names of faults, changes and incidents, at their times. */
 import { type ReactNode, useContext } from 'react';
+import { isPresentIn, type Mark } from '../../electron/contract/history.ts';
+import type { Incident } from '../../electron/contract/incidents.ts';
 import { AboutContext, useShownRecording } from './chart-context.ts';
 import { Lane } from './lane.tsx';
 import { type Span, Spans } from './spans.tsx';
 
-export function useEventSpans(): (Span & { readonly isFault: boolean })[] {
-  const { faults, marks } = useContext(AboutContext);
+export function useEventSpans(): (Span & { readonly incident?: Incident })[] {
+  const { faults, marks, incidents, members } = useContext(AboutContext);
   const axis = useShownRecording();
+  const span = ({ title, fromUnixMs, toUnixMs }: Mark, colour: string) => ({
+    text: title,
+    colour: `var(--color-${colour})`,
+    fromUnixMs,
+    toUnixMs: toUnixMs ?? axis.toUnixMs,
+  });
+  const symptoms = incidents.flatMap((incident) => [incident, ...(incident.symptoms ?? [])]);
   return [
-    ...marks.map((mark) => ({ ...mark, text: mark.title, colour: 'var(--color-accent)', isFault: false })),
-    ...faults.map((fault) => ({
-      ...fault,
-      text: `Fault: ${fault.title}`,
-      colour: 'var(--color-fault)',
-      isFault: true,
-    })),
-  ]
-    .map((event) => ({ ...event, toUnixMs: event.toUnixMs ?? axis.toUnixMs }))
-    .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs);
+    ...marks.map((mark) => span(mark, 'accent')),
+    ...faults.map((fault) => span({ ...fault, title: `Fault: ${fault.title}` }, 'fault')),
+    ...symptoms.flatMap(({ crashes = [], hostId }) =>
+      crashes.map((crash) => {
+        const node = members.find((member) => member.hostId === hostId && isPresentIn(member, crash));
+        return span({ ...crash, title: `${node?.name ?? 'A node'} crashed` }, 'bad');
+      }),
+    ),
+    ...incidents.map((incident) => {
+      const { title, level, beganAtUnixMs, endedAtUnixMs } = incident;
+      return { ...span({ title, fromUnixMs: beganAtUnixMs, toUnixMs: endedAtUnixMs }, level), incident };
+    }),
+  ].filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs);
 }
 
 /** Takes no room in a period without any. */
@@ -25,7 +37,7 @@ export function EventLane({ children }: { children?: ReactNode }) {
   const [spans, axis] = [useEventSpans(), useShownRecording()];
   if (spans.length === 0) return null;
   return (
-    <Lane name="Events" about="Faults and changes" testId="event-lane">
+    <Lane name="Events" about="Faults, changes and incidents" testId="event-lane">
       <Spans spans={spans} axis={axis} />
       {children}
     </Lane>

@@ -1,108 +1,85 @@
-/** The charts of a host. The nodes' fsync latency is shown together with that of their disk. */
+/** The charts of a host. The sync latency of its nodes is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import { diskSubject } from '../../electron/contract/metrics.ts';
+import type { Membership } from '../../electron/contract/history.ts';
+import { diskSubject, type MetricName } from '../../electron/contract/metrics.ts';
 import type { HostView } from '../../electron/contract/model.ts';
-import { fleet } from '../live/fleet.ts';
-import { knownOfHost } from '../live/last-known.ts';
-import { useStore } from '../state/store.ts';
-import { nodeColour } from '../ui/node-colour.ts';
-import { type ChartLine, seriesOf } from './chart-line.ts';
+import { useCoverage } from '../live/coverage.ts';
+import { isUnsampled, knownOfHost } from '../live/last-known.ts';
+import { plainLine, seriesOf } from './chart-line.ts';
 import { ChartPanel } from './chart-panel.tsx';
-import { metricLooks, units } from './metric-looks.ts';
+import { styleOf } from './chart-styles.ts';
+import { chartOf } from './cluster/cluster-specs.ts';
 import { ChartGrid } from './time-chart.tsx';
 import type { ChartSpec } from './use-chart.ts';
+import { useMembersOfPeriod } from './use-members.ts';
 
-export interface Charted {
-  readonly hostId: string;
-  /** Disks with node data come first. */
-  readonly mountPoints: readonly string[];
-  readonly nodes: readonly { readonly nodeId: string; readonly name: string; readonly memberSlot: number }[];
-}
-
+/** A host that never had a node has no charts. */
 export default function HostCharts({ host }: { host: HostView }) {
-  const clusters = useStore(fleet, (value) => value?.clusters) ?? [];
-  const here = clusters.filter(({ nodes }) => nodes.some(({ hostId }) => hostId === host.hostId));
+  const { hostId, name } = host;
+  const coverage = useCoverage();
+  const members = useMemo(() => coverage?.flatMap((one) => one.members), [coverage]);
+  const clusterId = coverage?.find((one) => one.members.some((member) => member.hostId === hostId))?.clusterId ?? null;
+  if (members === undefined || (clusterId === null && isUnsampled(host) && host.lastKnown === null)) return null;
   const disks = (knownOfHost(host).sample?.disks ?? []).toSorted((a, b) => Number(b.holdsData) - Number(a.holdsData));
-  const charted: Charted = {
-    hostId: host.hostId,
-    mountPoints: disks.map(({ mountPoint }) => mountPoint),
-    nodes: here
-      .flatMap(({ nodes }) => nodes.filter(({ hostId }) => hostId === host.hostId))
-      .map(({ nodeId, name, memberSlot }) => ({ nodeId, name, memberSlot })),
-  };
-  return <ChartsOfHost name={host.name} charted={JSON.stringify(charted)} clusterId={here[0]?.clusterId ?? null} />;
+  return (
+    <ChartsOfHost
+      {...{ hostId, name, clusterId, members }}
+      disks={JSON.stringify(disks.map((one) => one.mountPoint))}
+    />
+  );
 }
 
-/** `charted` is text, so that the memo works: the host object changes with each sample. */
 export const ChartsOfHost = memo(function ChartsOfHost(props: {
+  hostId: string;
   name: string;
-  charted: string;
   clusterId: string | null;
+  members: readonly Membership[];
+  /** The mount points, those with node data first. They are JSON, so that a new sample does not render the charts. */
+  disks: string;
 }) {
-  const charted = useMemo(() => JSON.parse(props.charted) as Charted, [props.charted]);
-  const specs = useMemo(() => chartsOf(charted), [charted]);
+  const { hostId, name, clusterId, disks } = props;
+  const members = useMembersOfPeriod(props.members.filter((member) => member.hostId === hostId));
+  const specs = useMemo(() => chartsOf(hostId, JSON.parse(disks) as string[], members), [hostId, disks, members]);
   const series = useMemo(() => seriesOf(specs), [specs]);
   return (
-    <ChartPanel subject={props.name} series={series} clusterId={props.clusterId} hostId={charted.hostId}>
+    <ChartPanel subject={name} {...{ series, clusterId, hostId, members }}>
       <ChartGrid specs={specs} />
     </ChartPanel>
   );
 });
 
-function chartsOf(charted: Charted): ChartSpec[] {
-  const lines = linesOf(charted);
+function chartsOf(
+  hostId: string,
+  [dataDisk, ...others]: readonly string[],
+  members: readonly Membership[],
+): ChartSpec[] {
+  const line = (metric: MetricName, name: string, colour: string) => plainLine(`${hostId}/${metric}`, name, colour);
+  const chart = (metric: MetricName, name: string, more: ChartSpec['lines'] = []): ChartSpec => ({
+    ...styleOf(metric),
+    lines: [{ ...line(metric, name, 'accent'), isFilled: true }, ...more],
+  });
+  const pressures = [line('memoryPressureRatio', 'memory', 'text'), line('ioPressureRatio', 'disk', 'unknown')];
+  const syncs = chartOf('fsyncP99Ms', members);
+  const device =
+    dataDisk === undefined
+      ? []
+      : [
+          plainLine(`${diskSubject(hostId, dataDisk)}/flushLatencyMs`, 'flush', 'text'),
+          plainLine(`${diskSubject(hostId, dataDisk)}/writeLatencyMs`, 'write', 'unknown'),
+        ];
+  const disks = others
+    .slice(0, 2)
+    .map((disk, at) => plainLine(`${diskSubject(hostId, disk)}/usedRatio`, disk, at === 0 ? 'text' : 'unknown'));
   return [
-    { ...metricLooks.cpuRatio, title: 'CPU', lines: lines.cpu },
-    { ...metricLooks.memoryUsedRatio, lines: lines.memory },
-    { ...units.share, title: 'Pressure (waiting work)', lines: lines.pressure },
-    { ...metricLooks.fsyncP99Ms, title: 'Sync latency', unit: 'ms', lines: lines.syncs },
-    { ...metricLooks.diskUsedRatio, title: 'Disks used', lines: lines.disks },
-    { ...units.traffic, title: 'Network', lines: lines.network },
+    chart('cpuRatio', 'busy'),
+    chart('memoryUsedRatio', 'used'),
+    { ...chart('cpuPressureRatio', 'CPU', pressures), title: 'Pressure' },
+    { ...syncs, unit: 'ms', lines: [...syncs.lines.map((one) => ({ ...one, part: 'p99' })), ...device] },
+    // Flight records fill only the host's own series for the data disk.
+    chart('diskUsedRatio', dataDisk ?? 'data', disks),
+    {
+      ...chart('networkReceiveBytesPerSecond', 'received', [line('networkSendBytesPerSecond', 'sent', 'text')]),
+      title: 'Network',
+    },
   ];
-}
-
-/** Colours for lines that belong to no node. They also differ in lightness. */
-const colours = ['var(--color-accent)', 'var(--color-text)', 'var(--color-unknown)'];
-
-function linesOf({ hostId, mountPoints, nodes }: Charted) {
-  const lines = (subject: string, parts: Readonly<Record<string, string>>): readonly ChartLine[] =>
-    Object.entries(parts).map(([metric, name], at) => ({
-      series: `${subject}/${metric}`,
-      name,
-      colour: colours[at % colours.length] ?? '',
-      group: null,
-    }));
-  const [dataDisk] = mountPoints;
-  return {
-    cpu: lines(hostId, { cpuRatio: 'busy' }),
-    memory: lines(hostId, { memoryUsedRatio: 'used' }),
-    pressure: lines(hostId, {
-      cpuPressureRatio: 'CPU',
-      memoryPressureRatio: 'memory',
-      ioPressureRatio: 'disk',
-    }),
-    syncs: [
-      ...nodes.map(({ nodeId, name, memberSlot }) => ({
-        series: `${nodeId}/fsyncP99Ms`,
-        name: `${name} p99`,
-        colour: nodeColour(memberSlot),
-        group: memberSlot,
-        idleWhile: `${nodeId}/decidedUpTo`,
-      })),
-      ...(dataDisk === undefined
-        ? []
-        : lines(diskSubject(hostId, dataDisk), { flushLatencyMs: 'disk flush', writeLatencyMs: 'disk write' })),
-    ],
-    disks: mountPoints.slice(0, colours.length).flatMap((mountPoint, at) =>
-      // Flight records fill only the host's own series for the data disk.
-      (at === 0
-        ? lines(hostId, { diskUsedRatio: mountPoint })
-        : lines(diskSubject(hostId, mountPoint), { usedRatio: mountPoint })
-      ).map((line) => ({
-        ...line,
-        colour: colours[at] ?? '',
-      })),
-    ),
-    network: lines(hostId, { networkReceiveBytesPerSecond: 'received', networkSendBytesPerSecond: 'sent' }),
-  };
 }

@@ -1,56 +1,98 @@
 /** The names of a chart's lines, with their values at the selected moment or the latest ones. */
+import { type ReactNode, useContext } from 'react';
 import { figureAt, type Row, rowAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
-import { pointedAt } from './chart-context.ts';
-import { type ChartLine, figureNear } from './chart-line.ts';
+import { nodeColour } from '../ui/node-colour.ts';
+import { AboutContext, pointedAt } from './chart-context.ts';
+import { type ChartLine, existsAt, figureNear } from './chart-line.ts';
+import { useGapText } from './gap-marks.tsx';
 import { JOINED_MS } from './gaps.ts';
-import { groupOf, singledOut } from './highlight.ts';
-import type { Chart } from './use-chart.ts';
+import { type Chart, groupOf, singledOut } from './use-chart.ts';
 
-/** `lines`: also the hidden ones. A click on a name singles it out. */
-export function Legend(props: { chart: Chart; lines: readonly ChartLine[]; hasValues: boolean; className: string }) {
-  const { chart, lines, hasValues } = props;
-  const at = useStore(pointedAt, (value) => (hasValues ? value : null));
+/** The colours of the nodes, once for all charts of a panel. */
+export function NodeLegend() {
+  const { members } = useContext(AboutContext);
+  return Array.from(new Map(members.map((member) => [member.memberSlot, member])), ([slot, member]) => (
+    <Toggle key={slot} group={slot} title={`${member.name} on ${member.hostName}`}>
+      <Stroke colour={nodeColour(slot)} />
+      {member.name}
+      {member.leftAtUnixMs !== undefined && ' (removed)'}
+    </Toggle>
+  ));
+}
+
+function Toggle({ group, title, children }: { group: number | string; title: string; children: ReactNode }) {
   const chosen = useStore(singledOut);
   return (
-    <div className={cn('flex min-w-0 flex-wrap gap-x-2.5 text-2xs', props.className)}>
-      {lines
-        .filter(({ isMinor }) => !isMinor)
-        .map((line) => (
-          <button
-            key={line.series}
-            type="button"
-            title={groupOf(line) === chosen ? 'Show all' : `Show only ${line.name}`}
-            aria-pressed={groupOf(line) === chosen}
-            onClick={() => singledOut.set(groupOf(line) === chosen ? null : groupOf(line))}
-            className="flex max-w-full items-center gap-1 whitespace-nowrap text-faint hover:text-text aria-pressed:text-text"
-          >
-            <Stroke line={line} />
-            <span className={cn('truncate', !chart.lines.includes(line) && 'line-through')}>{line.name}</span>
-            {hasValues && <Value chart={chart} line={line} at={at} />}
-          </button>
-        ))}
-    </div>
+    <button
+      type="button"
+      title={group === chosen ? 'Show all' : `Show only ${title}`}
+      aria-pressed={group === chosen}
+      onClick={() => singledOut.set(group === chosen ? null : group)}
+      className="flex h-6 items-center gap-1.5 rounded px-1 whitespace-nowrap text-dim hover:text-text aria-pressed:bg-accentwash aria-pressed:text-text"
+    >
+      {children}
+    </button>
   );
+}
+
+/** All lines of a large chart, also the hidden ones. A click on one singles it out. */
+export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
+  return lines
+    .filter(({ isMinor }) => !isMinor)
+    .map((line) => (
+      <Toggle key={line.series} group={groupOf(line)} title={line.name}>
+        <Stroke colour={line.colour} />
+        {line.name}
+      </Toggle>
+    ));
+}
+
+/** A node's value has only its colour, because `NodeLegend` has the name. */
+export function Legend({ chart }: { chart: Chart }) {
+  const [at, { members }] = [useStore(pointedAt), useContext(AboutContext)];
+  const lines = mainLinesAt(chart, at);
+  return (chart.annotate ? lines.slice(-1) : lines).map((line) => (
+    <span
+      key={line.series}
+      title={line.name}
+      className="name flex min-w-0 items-center gap-1 whitespace-nowrap text-dim"
+    >
+      <Stroke colour={line.colour} />
+      <span className={cn('truncate', members.some(({ memberSlot }) => memberSlot === line.group) && 'sr-only')}>
+        {line.name}
+      </span>
+      <Value chart={chart} line={line} at={at} />
+    </span>
+  ));
+}
+
+function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[] {
+  const row = rowAt(recording.rows, at);
+  return lines.filter((line) => !line.isMinor && (existsAt(line, row) || figureAt(row, line.series) !== null));
 }
 
 /** All values of one moment, beside the pointer. */
 export function Values({ chart, at }: { chart: Chart; at: number }) {
   const minors = chart.lines.filter(({ isMinor }) => isMinor);
-  return chart.lines
-    .filter(({ isMinor }) => !isMinor)
-    .map((line) => (
-      <div key={line.series} className="flex items-center gap-1.5 whitespace-nowrap">
-        <Stroke line={line} />
-        <span className="name mr-auto pr-2">{line.name}</span>
-        {[line, ...minors.filter(({ group }) => group === line.group)].map((one) => (
-          <span key={one.series}>
-            {one.part} <Value chart={chart} line={one} at={at} />
-          </span>
-        ))}
-      </div>
-    ));
+  const values = mainLinesAt(chart, at).map((line) => (
+    <div key={line.series} className="flex items-center gap-1.5 whitespace-nowrap">
+      <Stroke colour={line.colour} />
+      <span className="name mr-auto pr-2">{line.name}</span>
+      {[line, ...minors.filter(({ group }) => group === line.group)].map((one) => (
+        <span key={one.series}>
+          {one.part} <Value chart={chart} line={one} at={at} />
+        </span>
+      ))}
+    </div>
+  ));
+  return (
+    <>
+      {values}
+      {chart.limit && <p className="text-warn">{chart.limit.text}</p>}
+    </>
+  );
 }
 
 /** Counts of different moments cannot be compared, so this goes back to the last row that has the most of them. */
@@ -64,9 +106,11 @@ function commonMoment({ recording: { rows }, lines }: Chart, at: number | null):
 function Value({ chart, line, at: pointed }: { chart: Chart; line: ChartLine; at: number | null }) {
   const at = chart.isCounter ? commonMoment(chart, pointed) : pointed;
   const { drawn, earlier, format } = chart;
+  const gapText = useGapText()({ fromUnixMs: at ?? drawn.toUnixMs, toUnixMs: at ?? drawn.toUnixMs });
+  const figure = figureNear(line, { rows: drawn.rows, at }, format);
   return (
     <span className="min-w-5 text-left text-text tabular-nums">
-      {figureNear(line, { rows: drawn.rows, at }, format)}
+      {figure === 'unknown' ? gapText : figure}
       {earlier !== null && (
         <span className="text-faint"> (was {figureNear(line, { rows: earlier.rows, at }, format)})</span>
       )}
@@ -74,6 +118,6 @@ function Value({ chart, line, at: pointed }: { chart: Chart; line: ChartLine; at
   );
 }
 
-function Stroke({ line }: { line: ChartLine }) {
-  return <span className="h-1 w-3 shrink-0 rounded-full" style={{ background: line.colour }} />;
+function Stroke({ colour }: { colour: string }) {
+  return <span className="size-2 shrink-0 rounded-full" style={{ background: colour }} />;
 }

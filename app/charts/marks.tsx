@@ -1,49 +1,46 @@
-/** Marks behind a chart's curves: ticks, faults, changes, times without a leader, and changes of leader. */
+/** Marks behind a chart's curves: faults, changes, outages, and changes of leader. */
 import { memo, useContext } from 'react';
-import { cn } from '../ui/class-names.ts';
 import { AboutContext, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
-import { reignsIn } from './reigns.ts';
-import { percentAt, placeOf, timeTicks } from './time-axis.ts';
+import { reignsIn, serviceIn } from './reigns.ts';
+import { placeOf } from './time-axis.ts';
 
 /** More changes of leader than this are not drawn, because the lines would cover the chart. The leader's lane shows all. */
 const MOST_CHANGES = 12;
 
 export const Marks = memo(function Marks() {
   const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(AboutContext)];
-  const reigns = clusterId === null ? [] : reignsIn(axis.rows, clusterId);
+  if (clusterId === null) return null;
+  const reigns = reignsIn(axis.rows, clusterId);
   const led = reigns.filter(({ value }) => value.leader !== 0);
   const changes = led.filter(({ value }, at) => at > 0 && led[at - 1]?.value.leader !== value.leader);
-  const lineAt = (atUnixMs: number, className: string) => (
-    <span
-      key={atUnixMs}
-      className={cn('absolute inset-y-0 border-l', className)}
-      style={{ left: `${percentAt(atUnixMs, axis)}%` }}
-    />
-  );
+  const outages = serviceIn(axis.rows, clusterId).filter(({ value }) => value === 'stopped');
   return (
     <>
-      {timeTicks(axis).map((atUnixMs) => lineAt(atUnixMs, 'border-line/70'))}
-      {events.map((event) => (
-        <span
-          key={`${event.fromUnixMs} ${event.text}`}
-          className={cn(
-            'absolute inset-y-0 border-l border-dashed',
-            event.isFault ? 'border-fault/70 bg-fault/10' : 'border-accent/70 bg-accent/6',
-          )}
-          style={placeOf(event, axis)}
-        />
-      ))}
-      {reigns
-        .filter(({ value }) => value.leader === 0)
-        .map((period) => (
+      {events
+        .filter(({ incident }) => !incident)
+        .map((event) => (
           <span
-            key={period.fromUnixMs}
-            className="absolute inset-y-0 min-w-px bg-bad/18"
-            style={placeOf(period, axis)}
+            key={`${event.fromUnixMs} ${event.text}`}
+            className="absolute inset-y-0 border-l border-current/30 bg-current/8"
+            style={{ ...placeOf(event, axis), color: event.colour }}
           />
         ))}
-      {changes.length <= MOST_CHANGES && changes.map(({ fromUnixMs }) => lineAt(fromUnixMs, 'border-edge'))}
+      {outages.map((outage) => (
+        <span
+          key={outage.fromUnixMs}
+          className="absolute inset-y-0 min-w-0.5 bg-bad/25"
+          style={placeOf(outage, axis)}
+        />
+      ))}
+      {changes.length <= MOST_CHANGES &&
+        changes.map((reign) => (
+          <span
+            key={reign.fromUnixMs}
+            className="absolute inset-y-0 border-l border-dashed border-edge"
+            style={placeOf(reign, axis)}
+          />
+        ))}
     </>
   );
 });

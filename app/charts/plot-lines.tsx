@@ -6,7 +6,7 @@ import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
 import type { Recording } from '../live/recording.ts';
 import { type ChartLine, lineLook } from './chart-line.ts';
-import { bridgesOf, dotsOf, HEIGHT, type Point, pointsOf, stripesOf, WIDTH } from './curves.ts';
+import { bridgesOf, dotsOf, HEIGHT, type Point, pointsOf, WIDTH } from './curves.ts';
 import type { Chart } from './use-chart.ts';
 
 const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
@@ -50,9 +50,6 @@ export const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
       {[...minor, ...main].map((curve) => (
         <PlotLine key={curve.line.series} {...curve} isCounter={chart.isCounter === true} />
       ))}
-      {main.slice(0, -1).map(({ line, points }, place) => (
-        <path key={line.series} {...pen} {...lineLook(line)} d={stripesOf(points, place, main.length)} />
-      ))}
     </svg>
   );
 });
@@ -62,6 +59,7 @@ function PlotLine({ line, points, isCounter }: { line: ChartLine; points: Point[
   const dots = line.isMinor ? '' : dotsOf(points);
   return (
     <>
+      {line.isFilled && <Curve points={points} baseLine={HEIGHT} fill={line.colour} fillOpacity={0.09} stroke="none" />}
       <Curve {...look} points={points} strokeLinejoin="round" />
       {dots !== '' && <path {...look} d={dots} strokeWidth={4} />}
       {isCounter && <path {...look} d={bridgesOf(points)} strokeDasharray="2 5" />}

@@ -1,4 +1,5 @@
-/** Who led when. */
+/** Who led when, and whether clients were served. */
+import { clientStates } from '../../cluster-node/shared/contract/clients/client-service.ts';
 import { figureAt, type Held, type Row } from '../live/rows.ts';
 import { statesIn } from './gaps.ts';
 
@@ -29,4 +30,9 @@ export function reignsIn(rows: readonly Row[], subject: string): Held<Reign>[] {
     return last;
   };
   return statesIn(rows, reignAt, ({ ballot }) => ballot !== null && !isNode(subject));
+}
+
+export function serviceIn(rows: readonly Row[], clusterId: string) {
+  const series = `${clusterId}/clientService`;
+  return statesIn(rows, (row) => clientStates[figureAt(row, series) ?? -1] ?? null);
 }

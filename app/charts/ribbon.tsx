@@ -1,9 +1,10 @@
-import { useContext } from 'react';
+import type { ReactNode } from 'react';
+import { isPresentIn, type Tenure } from '../../electron/contract/history.ts';
 import type { Held } from '../live/rows.ts';
-import { cn } from '../ui/class-names.ts';
 import { inkOn } from '../ui/node-colour.ts';
-import { RecordingContext, useShownRecording } from './chart-context.ts';
+import { useShownRecording } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';
+import { GapMarks, useGapText } from './gap-marks.tsx';
 import { stateAt } from './gaps.ts';
 import { Lane } from './lane.tsx';
 import { placeOf } from './time-axis.ts';
@@ -13,6 +14,8 @@ export interface StateLook {
   readonly text: string;
   readonly colour: string;
   readonly ink?: string;
+  /** Trouble lies above its neighbours and has a minimum width, so that it shows on an axis of any length. */
+  readonly severity?: number;
 }
 
 /** A lane that shows a state over time. Hatched: unknown. */
@@ -21,31 +24,49 @@ export function Ribbon<T>(props: {
   about: string;
   states: readonly Held<T>[];
   lookOf: (state: T) => StateLook;
+  tenure?: Tenure;
+  children?: ReactNode;
 }) {
-  const { name, about, states, lookOf } = props;
-  const axis = useShownRecording();
-  const isLoading = useContext(RecordingContext) === null;
+  const { name, about, states, lookOf, tenure = {} } = props;
+  const [axis, gapText] = [useShownRecording(), useGapText()];
   const textAt = (atUnixMs: number | null) => {
     const state = stateAt(states, axis, atUnixMs);
-    return `${about}: ${state === null ? 'unknown' : lookOf(state).text}`;
+    const instant = { fromUnixMs: atUnixMs ?? axis.toUnixMs, toUnixMs: atUnixMs ?? axis.toUnixMs };
+    const missing = isPresentIn(tenure, instant) ? gapText(instant) : 'not a member';
+    return `${about}: ${state === null ? missing : lookOf(state).text}`;
   };
+  const starts = [...states.map(({ fromUnixMs }) => fromUnixMs), tenure.leftAtUnixMs ?? axis.toUnixMs];
+  const gaps = starts
+    .map((toUnixMs, at) => ({
+      fromUnixMs: states[at - 1]?.toUnixMs ?? tenure.joinedAtUnixMs ?? axis.fromUnixMs,
+      toUnixMs,
+    }))
+    .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs);
   return (
-    <Lane name={name} about={isLoading ? about : textAt(null)}>
-      <div aria-hidden className={cn('relative h-4 overflow-hidden rounded-sm bg-raise', !isLoading && 'hatched')}>
+    <Lane name={name} about={textAt(null)}>
+      <div aria-hidden className="relative isolate h-5">
+        <GapMarks gaps={gaps} hasLabels={false} />
         {states.map(({ value, ...period }) => {
-          const { text, colour, ink = inkOn(colour) } = lookOf(value);
+          const { text, colour, ink = inkOn(colour), severity } = lookOf(value);
           return (
             <span
               key={period.fromUnixMs}
-              className="whole-or-hidden name absolute inset-y-0 min-w-px text-2xs/4 font-semibold"
-              style={{ ...placeOf(period, axis), background: colour, color: ink }}
+              className="whole-or-hidden name absolute inset-y-0 rounded-xs text-2xs/5 font-medium"
+              style={{
+                ...placeOf(period, axis),
+                background: colour,
+                color: ink,
+                zIndex: severity,
+                minWidth: severity ? 4 : 1,
+              }}
             >
               <span className="px-1.5">{text}</span>
             </span>
           );
         })}
       </div>
-      {!isLoading && <Crosshair renderValues={textAt} />}
+      {axis.rows.length > 0 && <Crosshair renderValues={textAt} />}
+      {props.children}
     </Lane>
   );
 }

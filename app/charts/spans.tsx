@@ -1,4 +1,4 @@
-/** Periods as bars with a name each. Names that would overlap go to further rows. */
+/** Periods as bars with a name each. They take one row: names are shortened or omitted to fit, and the crosshair shows all. */
 import type { Period } from '../../electron/contract/period.ts';
 import { percentAt, placeOf } from './time-axis.ts';
 import { useWidth } from './use-width.ts';
@@ -9,45 +9,41 @@ export interface Span extends Period {
   readonly colour: string;
 }
 
-const LETTER_PX = 6.2;
-const ROW_PX = 19;
-const MOST_ROWS = 3;
+const LETTER_PX = 6.4;
+const MIN_LETTERS = 12;
 
 /** The newest spans get their names first. `left` and `room` are those of the name, in percent. */
 export function arranged(spans: readonly Span[], axis: Period, widthPx: number) {
-  const freeUpTo = Array.from({ length: MOST_ROWS }, () => Number.POSITIVE_INFINITY);
+  const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
+  let freeUpTo = 100;
   return spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
     .sort((a, b) => b.fromUnixMs - a.fromUnixMs)
     .map((span) => {
-      const width = (100 * (span.text.length + 1) * LETTER_PX) / widthPx;
-      const left = Math.max(0, Math.min(percentAt(span.fromUnixMs, axis), 100 - width));
-      const row = freeUpTo.findIndex((free) => Math.max(left + width, percentAt(span.toUnixMs, axis)) <= free);
-      const place = row === -1 ? freeUpTo.indexOf(Math.max(...freeUpTo)) : row;
-      const room = Math.max(0, Math.min(100, freeUpTo[place] ?? 100) - left);
-      // A name is shortened to fit, but not to a few letters.
-      const isNamed = room >= width / 3;
-      if (isNamed) freeUpTo[place] = left;
-      return { span, row: place, left, room: isNamed ? room : 0, isAtEnd: row !== -1 && left === 100 - width };
+      const start = percentAt(span.fromUnixMs, axis);
+      const left = freeUpTo < 100 ? start : Math.max(0, Math.min(start, 100 - widthOf(span.text.length)));
+      const room = freeUpTo - left >= widthOf(Math.min(MIN_LETTERS, span.text.length - 1)) ? freeUpTo - left : 0;
+      if (room > 0) freeUpTo = left - widthOf(0);
+      return { span, left, room, isAtEnd: left < start };
     });
 }
 
 export function Spans({ spans, axis }: { spans: readonly Span[]; axis: Period }) {
   const [widthPx, measure] = useWidth();
-  const placed = arranged(spans, axis, widthPx);
-  const rows = Math.max(0, ...placed.map(({ row }) => row + 1));
   return (
-    <div ref={measure} className="name relative text-2xs/3.5" style={{ height: rows * ROW_PX }}>
-      {placed.map(({ span, row, left, room, isAtEnd }) => (
-        <div key={`${span.fromUnixMs} ${span.text}`} className="absolute inset-x-0" style={{ top: row * ROW_PX }}>
+    <div ref={measure} className="name relative h-5 text-2xs/4">
+      {arranged(spans, axis, widthPx).map(({ span, left, room, isAtEnd }) => (
+        <div key={`${span.fromUnixMs} ${span.text}`}>
+          {room > 0 && (
+            <span
+              className="absolute truncate"
+              style={{ maxWidth: `${room}%`, ...(isAtEnd ? { right: 0 } : { left: `${left}%` }) }}
+            >
+              {span.text}
+            </span>
+          )}
           <span
-            className="absolute max-w-full truncate rounded-sm bg-panel/80"
-            style={isAtEnd ? { right: 0 } : { left: `${left}%`, maxWidth: `${room}%` }}
-          >
-            {span.text}
-          </span>
-          <span
-            className="absolute top-3.5 h-1 min-w-1 rounded-sm"
+            className="absolute bottom-0 h-[3px] min-w-1 rounded-sm"
             style={{ ...placeOf(span, axis), background: span.colour }}
           />
         </div>

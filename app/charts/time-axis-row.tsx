@@ -1,6 +1,8 @@
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
+import { formatZone } from '../words/format.ts';
 import { pointedAt, useShownRecording } from './chart-context.ts';
+import { Lane } from './lane.tsx';
 import { momentText, percentAt, timeLabels } from './time-axis.ts';
 import { useWidth } from './use-width.ts';
 
@@ -18,6 +20,15 @@ export function TimeAxis({ className }: { className: string }) {
         ))}
       <PointedTime />
     </div>
+  );
+}
+
+/** The axis of a panel's lanes. */
+export function ZonedTimeAxis() {
+  return (
+    <Lane name={formatZone(useShownRecording().toUnixMs)} about="Time zone">
+      <TimeAxis className="relative top-0.5" />
+    </Lane>
   );
 }
 

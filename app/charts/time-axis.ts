@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000;
 const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
 /** A longer axis names years. */
 const SEASON_MS = 180 * HALF_DAY_MS;
-const LETTER_PX = 6.6;
+const LETTER_PX = 7.2;
 /** Between two labels. A label may also reach this far beyond the end of the axis. */
 const LABEL_GAP_PX = 12;
 

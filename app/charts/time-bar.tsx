@@ -1,7 +1,7 @@
 /** Selects the period of the charts: the latest minutes to a year, or a paused period with its age. */
 
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
-import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
+import { memo, type RefObject, useContext, useEffect } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import {
   choiceAround,
@@ -10,6 +10,7 @@ import {
   fixedChoice,
   latestLengths,
   type PeriodChoice,
+  periodAt,
   shifted,
   usualChoice,
   zoomed,
@@ -17,8 +18,7 @@ import {
 import type { Recording } from '../live/recording.ts';
 import { goToQuery, useLinkAtTime, useRouteQuery } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
-import { timeZone } from '../state/preferences.ts';
-import { createStore, useStore } from '../state/store.ts';
+import { createStore } from '../state/store.ts';
 import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
@@ -37,12 +37,11 @@ export const TimeBar = memo(function TimeBar(props: {
   choice: PeriodChoice;
   /** The cluster for which a fixed period can be explained. null: none. */
   clusterId: string | null;
-  aside: ReactNode;
   isLoading: boolean;
   /** The shown recording. A ref, so that new data does not render the bar again. */
   latest: RefObject<Recording | null>;
 }) {
-  const { choice, clusterId, aside, isLoading, latest } = props;
+  const { choice, clusterId, isLoading, latest } = props;
   const inquiry = useContext(InquiryContext);
   const linkTo = useLinkAtTime();
   const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
@@ -55,14 +54,12 @@ export const TimeBar = memo(function TimeBar(props: {
     go(
       inquiry === null ? { kind: 'latest', lengthMs } : fixedChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
     );
-  const chosen = (): Period =>
-    choice.kind === 'fixed' ? choice : { fromUnixMs: now() - choice.lengthMs, toUnixMs: now() };
   // There is no recording until the charts have loaded.
-  const move = (to: (shown: Period) => PeriodChoice) => () => go(to(latest.current ?? chosen()));
+  const move = (to: (shown: Period) => PeriodChoice) => () => go(to(latest.current ?? periodAt(choice, now())));
   const zoom = (factor: number) =>
     move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
   return (
-    <div className="flex flex-wrap items-center gap-x-2 gap-y-1.5 px-3.5 pt-1.5 pb-1">
+    <>
       <h2 className="sr-only">Over time</h2>
       {!inquiry?.bundle && (
         <Segmented
@@ -72,24 +69,22 @@ export const TimeBar = memo(function TimeBar(props: {
           onChange={showLatest}
         />
       )}
-      <span className="-mx-1 flex">
-        <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
-          <ChevronLeft aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction
-          label="Later"
-          disabled={choice.kind === 'latest'}
-          onClick={move((shown) => shifted(shown, 0.5, now()))}
-        >
-          <ChevronRight aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Zoom in" onClick={zoom(0.5)}>
-          <ZoomIn aria-hidden className="size-4" />
-        </IconAction>
-        <IconAction label="Zoom out" onClick={zoom(2)}>
-          <ZoomOut aria-hidden className="size-4" />
-        </IconAction>
-      </span>
+      {choice.kind === 'fixed' && (
+        <span className="-mx-1 flex">
+          <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
+            <ChevronLeft aria-hidden className="size-4" />
+          </IconAction>
+          <IconAction label="Later" onClick={move((shown) => shifted(shown, 0.5, now()))}>
+            <ChevronRight aria-hidden className="size-4" />
+          </IconAction>
+          <IconAction label="Zoom in" onClick={zoom(0.5)}>
+            <ZoomIn aria-hidden className="size-4" />
+          </IconAction>
+          <IconAction label="Zoom out" onClick={zoom(2)}>
+            <ZoomOut aria-hidden className="size-4" />
+          </IconAction>
+        </span>
+      )}
       <GoToTime
         label="Go to time"
         now={now}
@@ -107,12 +102,8 @@ export const TimeBar = memo(function TimeBar(props: {
           Explain this period
         </a>
       )}
-      <span className="ml-auto flex items-center gap-1">
-        {isLoading && <Busy className="mr-2 text-xs">Loading…</Busy>}
-        {aside}
-        <ZoneSwitch />
-      </span>
-    </div>
+      {isLoading && <Busy className="text-xs">Loading…</Busy>}
+    </>
   );
 });
 
@@ -138,21 +129,5 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
         <span className="font-medium text-text">{notice ?? `${formatAge(now - toUnixMs)} ago`}</span>
       </span>
     </>
-  );
-}
-
-function ZoneSwitch() {
-  const zone = useStore(timeZone.store);
-  const other = zone === 'utc' ? 'local' : 'utc';
-  const names = { utc: 'UTC', local: 'local time' };
-  return (
-    <Button
-      size="sm"
-      look="ghost"
-      aria-label={`Times are in ${names[zone]}. Change to ${names[other]}.`}
-      onClick={() => timeZone.choose(other)}
-    >
-      {names[zone]}
-    </Button>
   );
 }

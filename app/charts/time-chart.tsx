@@ -1,104 +1,101 @@
 /** One chart of a panel: title, plot and legend. It can be opened large. */
 import { Maximize2 } from 'lucide-react';
-import { memo, type ReactNode, useCallback, useContext, useEffect, useMemo, useRef, useState } from 'react';
+import { memo, type ReactNode, useCallback, useContext, useMemo, useState } from 'react';
 import { createStore, useStore } from '../state/store.ts';
-import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { ControlsContext, onAxis, RecordingContext } from './chart-context.ts';
 import { figureNear, lineName } from './chart-line.ts';
 import { Crosshair } from './crosshair.tsx';
-import { EventLane } from './event-lane.tsx';
-import { ChartMenu } from './export/chart-menu.tsx';
-import { Legend, Values } from './legend.tsx';
+import { ExportButtons } from './export/export-buttons.tsx';
+import { Legend, LineToggles, Values } from './legend.tsx';
 import { Plot } from './plot.tsx';
+import { Spans } from './spans.tsx';
 import { TimeAxis } from './time-axis-row.tsx';
-import { type Chart, type ChartSpec, useChart } from './use-chart.ts';
+import { type Chart, type ChartSpec, singledOut, useChart } from './use-chart.ts';
 
-/** A `strip` shares the panel's time axis and height. Its latest values stand in a table beside it. */
-const plotHeights = { tile: 'h-40', strip: 'min-h-18 grow', large: 'h-[50vh]' };
-
-interface TimeChartProps {
-  /** Must be the same object on each render. */
-  readonly spec: ChartSpec;
-  readonly shape?: keyof typeof plotHeights;
-}
-
-export const TimeChart = memo(function TimeChart({ spec, shape = 'tile' }: TimeChartProps) {
+/** `spec` must be the same object on each render. */
+export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { spec: ChartSpec; isLarge?: boolean }) {
   const { title, unit, lines } = spec;
   const chart = useChart(spec);
   const isLoading = useContext(RecordingContext) === null;
-  const latest = useRef(chart);
-  useEffect(() => {
-    latest.current = chart;
-  });
-  const isStrip = shape === 'strip';
+  const notes = chart.annotate?.(chart.recording, chart.lines) ?? [];
+  const margins = isLarge ? onAxis : 'mr-4 ml-16';
   return (
     <figure
       aria-label={isLoading ? `${title}, ${unit}. Loading.` : summary(chart)}
-      className={cn('flex min-w-0 flex-col', isStrip ? 'grow pb-1.5' : 'pt-1 pb-2.5')}
+      className="flex min-w-0 flex-col py-2"
     >
-      <div className={cn('flex items-center gap-1.5 pr-2', isStrip ? 'mb-0.5 pl-15' : 'mb-2 pl-3.5')}>
-        {shape !== 'large' && <h3 className="text-xs font-semibold whitespace-nowrap">{title}</h3>}
-        {spec.saysUnit !== true && (
-          <span className="text-2xs truncate text-faint">{spec.remark ? `${unit}, ${spec.remark}` : unit}</span>
-        )}
-        {chart.drawn !== chart.recording && <span className="text-2xs text-faint">(peaks)</span>}
-        {isStrip && <Legend chart={chart} lines={lines} hasValues={false} className="ml-2" />}
-        <span className="ml-auto flex">
-          {shape !== 'large' && <Enlarge spec={spec} />}
-          <ChartMenu title={title} latest={latest} />
+      <div className={cn('flex items-center gap-x-1.5 px-4 whitespace-nowrap text-faint', isLarge && 'flex-wrap')}>
+        {isLarge ? <LineToggles lines={lines} /> : <Title spec={spec} />}
+        <span className="mr-auto truncate">
+          {!spec.saysUnit && unit}
+          {lines.some(({ isMinor }) => isMinor) && ', p99 and median'}
         </span>
+        {chart.spike && <span className="text-dim">↑ peak {chart.format(chart.spike.value)}</span>}
+        {isLarge && <ExportButtons chart={chart} />}
       </div>
-      <InSight className={cn('relative', onAxis, plotHeights[shape])}>
+      <div className="flex min-h-5 grow flex-wrap content-start gap-x-3 px-4">
+        {!isLoading && <Legend chart={chart} />}
+      </div>
+      {notes.length > 0 && (
+        <div className={cn(margins, '-mb-2.5')}>
+          <Spans spans={notes} axis={chart.recording} />
+        </div>
+      )}
+      <InSight
+        className={cn('relative mt-3 mb-5', margins, isLarge ? 'h-[45vh]' : 'h-[clamp(124px,40vh-196px,250px)]')}
+      >
         {isLoading ? (
-          <div className="absolute inset-0 grid place-items-center rounded bg-raise text-2xs text-dim">Loading…</div>
+          <div className="absolute inset-0 grid place-items-center rounded bg-raise text-dim">Loading…</div>
         ) : (
           <>
             <Plot chart={chart} />
-            <Crosshair renderValues={(at) => <Values chart={chart} at={at} />} />
-            {!isStrip && <TimeAxis className="absolute inset-x-0 top-full mt-1" />}
+            <Crosshair notes={notes} renderValues={(at) => <Values chart={chart} at={at} />} />
+            <TimeAxis className="absolute inset-x-0 top-full mt-1" />
           </>
         )}
       </InSight>
-      {!isStrip && <Legend chart={chart} lines={lines} hasValues={!isLoading} className="mt-6 px-3.5" />}
     </figure>
   );
 });
 
-const Enlarge = memo(function Enlarge({ spec }: { spec: ChartSpec }) {
+/** A click opens the chart large. */
+const Title = memo(function Title({ spec }: { spec: ChartSpec }) {
   const [isOpen, setIsOpen] = useState(false);
   const controls = useContext(ControlsContext);
+  const close = () => {
+    setIsOpen(false);
+    singledOut.set(null);
+  };
   const whole = useMemo(() => ({ ...spec, showsSpikes: true }), [spec]);
-  const label = `Enlarge ${spec.title}`;
   return (
-    <>
-      <Button
-        look="ghost"
-        size="icon"
-        className="-my-1 size-6 text-faint"
-        aria-label={label}
-        title={label}
+    <h3>
+      <button
+        type="button"
+        className="flex items-center gap-1.5 font-semibold text-text hover:text-accent"
+        aria-label={`Enlarge ${spec.title}`}
+        title="Enlarge or export"
         onClick={() => setIsOpen(true)}
       >
-        <Maximize2 aria-hidden className="size-3" />
-      </Button>
-      <Dialog open={isOpen} onClose={() => setIsOpen(false)} size="full" title={spec.title}>
-        <div className="-mx-3.5">
+        {spec.title}
+        <Maximize2 aria-hidden className="size-3 text-faint" />
+      </button>
+      <Dialog open={isOpen} onClose={close} size="full" title={spec.title}>
+        <div className="-mx-4">
           {controls}
-          <EventLane />
-          <TimeChart spec={whole} shape="large" />
+          <TimeChart spec={whole} isLarge />
         </div>
       </Dialog>
-    </>
+    </h3>
   );
 });
 
 /** Charts side by side, as many as have room. */
 export function ChartGrid({ title, specs }: { title?: string; specs: readonly ChartSpec[] }) {
   return (
-    <div className="@container border-t border-line pt-1.5">
-      {title && <h2 className="eyebrow px-3.5 pt-1">{title}</h2>}
+    <div className="@container border-t border-line">
+      {title && <h2 className="eyebrow px-4 pt-3">{title}</h2>}
       <div
         className={cn(
           'grid @2xl:grid-cols-2',

@@ -2,20 +2,23 @@
 import { useContext, useMemo } from 'react';
 import type { Recording } from '../live/recording.ts';
 import type { Row } from '../live/rows.ts';
-import { useStore } from '../state/store.ts';
+import { createStore, useStore } from '../state/store.ts';
 import { type AxisRules, type Range, rangeOf, type Spike } from './axes.ts';
 import { EarlierContext, useShownRecording } from './chart-context.ts';
 import type { ChartLine } from './chart-line.ts';
 import { peaksOf } from './curves.ts';
-import { groupOf, singledOut } from './highlight.ts';
 import type { Span } from './spans.tsx';
+
+/** A line that belongs to no node is a group by itself. */
+export const groupOf = ({ group, series }: ChartLine) => group ?? series;
+
+/** Charts that have lines of this group show only those. null: all lines are shown. */
+export const singledOut = createStore<number | string | null>(null);
 
 export interface ChartSpec extends AxisRules {
   readonly title: string;
   /** Unit of the recorded values. */
   readonly unit: string;
-  /** Follows the unit in the title. */
-  readonly remark?: string;
   readonly lines: readonly ChartLine[];
   readonly format: (value: number) => string;
   /** `format` includes the unit: "61 %". */

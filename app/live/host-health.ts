@@ -2,6 +2,7 @@
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { wholes } from '../../electron/contract/changes.ts';
 import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
+import { whileVisible } from '../state/attention.ts';
 import { calls } from '../state/calls.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { follow } from './follow.ts';
@@ -11,11 +12,13 @@ export const hostHealths = createStore<readonly HostHealthSummary[] | null>(null
 
 /** Keeps `hostHealths` current. Called once. */
 export function watchHostHealths(): void {
-  follow({
-    open: async (client, signal) => wholes<HostHealthSummary[]>(await client.health.changes(undefined, { signal })),
-    onValue: hostHealths.set,
-    whenItEnds: 'reopen',
-  });
+  whileVisible(() =>
+    follow({
+      open: async (client, signal) => wholes<HostHealthSummary[]>(await client.health.changes(undefined, { signal })),
+      onValue: hostHealths.set,
+      whenItEnds: 'reopen',
+    }),
+  );
 }
 
 const none: readonly HostHealthSummary[] = [];

@@ -17,6 +17,7 @@ export const latestLengths = [
   { value: 5 * MINUTE_MS, name: '5m', label: '5 min' },
   { value: HOUR_MS, name: '1h', label: '1 h' },
   { value: DAY_MS, name: '24h', label: '24 h' },
+  { value: 7 * DAY_MS, name: '7d', label: '7 d' },
   { value: 14 * DAY_MS, name: '14d', label: '14 d' },
   { value: 30 * DAY_MS, name: '30d', label: '30 d' },
   { value: 365 * DAY_MS, name: '365d', label: '1 y' },
@@ -68,6 +69,10 @@ export function choiceSettings(choice: PeriodChoice, atUnixMs: number | null = n
 export function momentIn(query: string): number | null {
   const at = Date.parse(new URLSearchParams(query).get('at') ?? '');
   return at >= 0 ? at : null;
+}
+
+export function periodAt(choice: PeriodChoice, nowUnixMs: number): Period {
+  return choice.kind === 'fixed' ? choice : { fromUnixMs: nowUnixMs - choice.lengthMs, toUnixMs: nowUnixMs };
 }
 
 /** Five minutes around a moment. The period never ends after `nowUnixMs`. */

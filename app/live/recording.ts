@@ -4,12 +4,14 @@
  */
 import { startTransition, useEffect, useMemo, useState } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
+import { attention, whileVisible } from '../state/attention.ts';
 import { engineNow } from '../state/clock.ts';
 import type { EngineClient } from '../state/connection.ts';
 import { failureOf } from '../state/failure.ts';
+import { fleet } from './fleet.ts';
 import { follow } from './follow.ts';
 import { pause } from './pause.ts';
-import type { PeriodChoice } from './period-choice.ts';
+import { type PeriodChoice, periodAt } from './period-choice.ts';
 import { applyBatch, type Row, rowsOf } from './rows.ts';
 
 export interface Recording extends Period {
@@ -28,6 +30,8 @@ const MOST_FOLLOWED_MS = 3_600_000;
 const ASKED_PER_PERIOD = 2880;
 /** The first requests follow each other sooner, because a console that was just opened is still filling its gaps. */
 const FIRST_PAUSE_MS = 4000;
+/** While the window is idle and all clusters are healthy, live charts advance in such steps. */
+const IDLE_STEP_MS = 5000;
 
 /**
  * The latest recordings, by request. They are shown at once when a screen is opened again, also while the engine does
@@ -46,30 +50,35 @@ function keep(question: string, recording: Recording): void {
 /**
  * null: not loaded yet, or no `choice`. After a change of period, the previous recording stays until the new one is loaded. React
  * renders a recording in a transition, so all charts switch to a new moment together, even on a busy computer.
+ * The history is read again whenever `revision` changes.
  */
-export function useRecording(keys: readonly string[], choice: PeriodChoice | null): Recording | null {
+export function useRecording(keys: readonly string[], choice: PeriodChoice | null, revision = ''): Recording | null {
   const question = JSON.stringify([keys, choice]);
+  const request = useMemo(() => ({ question, revision }), [question, revision]);
   const [answer, setAnswer] = useState<{ question: string; keys: readonly string[]; recording: Recording } | null>(
     null,
   );
   useEffect(() => {
-    const [wanted, period] = JSON.parse(question) as [string[], PeriodChoice | null];
+    const asked = request.question;
+    const [wanted, period] = JSON.parse(asked) as [string[], PeriodChoice | null];
     if (period === null) return;
     const show = (next: Recording) => {
-      keep(question, next);
-      startTransition(() => setAnswer({ question, keys: wanted, recording: next }));
+      keep(asked, next);
+      startTransition(() => setAnswer({ question: asked, keys: wanted, recording: next }));
     };
     const fail = (error: unknown) => {
       const { message: notice } = failureOf(error);
-      const known = kept.get(question) ?? { rows: [], ...(period.kind === 'fixed' ? period : latest(period.lengthMs)) };
-      startTransition(() => setAnswer({ question, keys: wanted, recording: { ...known, notice } }));
+      const known = kept.get(asked) ?? { rows: [], ...periodAt(period, engineNow()) };
+      startTransition(() => setAnswer({ question: asked, keys: wanted, recording: { ...known, notice } }));
     };
-    const before = kept.get(question);
+    const before = kept.get(asked);
     if (before !== undefined) show(before);
-    return period.kind === 'latest' && period.lengthMs <= MOST_FOLLOWED_MS
-      ? followLatest(wanted, period.lengthMs, { show, fail })
-      : followHistory(wanted, period, { show, fail });
-  }, [question]);
+    return whileVisible(() =>
+      period.kind === 'latest' && period.lengthMs <= MOST_FOLLOWED_MS
+        ? followLatest(wanted, period.lengthMs, { show, fail })
+        : followHistory(wanted, period, { show, fail }),
+    );
+  }, [request]);
   const isUsable =
     choice !== null && (answer?.question === question || keys.every((key) => answer?.keys.includes(key)));
   return useMemo(() => {
@@ -86,6 +95,7 @@ interface Reader {
 function followLatest(keys: string[], windowMs: number, { show, fail }: Reader): () => void {
   let rows: readonly Row[] = [];
   let notice: string | null = null;
+  let shownUpTo = 0;
   return follow({
     open: (client, signal) => client.history.live({ keys, windowMs }, { signal }),
     onValue: (batch) => {
@@ -93,7 +103,11 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
       if (batch.reset) notice = batch.notice;
       const toUnixMs = rows.at(-1)?.t;
       // An engine that has just started has not recorded a second yet.
-      if (toUnixMs !== undefined) show({ rows, fromUnixMs: toUnixMs - windowMs, toUnixMs, notice });
+      if (toUnixMs === undefined) return;
+      const isCalm = attention.get() === 'idle' && fleet.get()?.clusters.every(({ health }) => health.level === 'ok');
+      if (isCalm && !batch.reset && toUnixMs - shownUpTo < IDLE_STEP_MS) return;
+      shownUpTo = toUnixMs;
+      show({ rows, fromUnixMs: toUnixMs - windowMs, toUnixMs, notice });
     },
     onError: fail,
     whenItEnds: 'reopen',
@@ -115,16 +129,10 @@ async function* answers(
   signal: AbortSignal,
 ): AsyncGenerator<Recording, void, void> {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs *= 1.5) {
-    const period = choice.kind === 'fixed' ? choice : latest(choice.lengthMs);
-    const { fromUnixMs, toUnixMs } = period;
+    const { fromUnixMs, toUnixMs } = periodAt(choice, Math.floor(engineNow() / 1000) * 1000);
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
     yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice, resolutionMs: answer.resolutionMs };
     if (choice.kind === 'fixed') return;
     await pause(Math.min(pauseMs, choice.lengthMs / ASKED_PER_PERIOD), signal);
   }
-}
-
-function latest(lengthMs: number): Period {
-  const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
-  return { fromUnixMs: toUnixMs - lengthMs, toUnixMs };
 }

@@ -6,7 +6,6 @@ import type { Route } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 
 export function usePageTitle(route: Route): void {
-  const unread = useStore(incidents, unreadIn);
   const cluster = useStore(fleet, (value) =>
     route.screen === 'cluster'
       ? value?.clusters.find(({ clusterId }) => clusterId === route.clusterId)?.name
@@ -15,6 +14,12 @@ export function usePageTitle(route: Route): void {
   const screen = route.screen === 'settings' ? 'preferences' : route.screen;
   const place = cluster ?? screen.replace(/^./, (first) => first.toUpperCase());
   useEffect(() => {
-    document.title = `${unread > 0 ? `(${unread}) ` : ''}${place} · Synod`;
-  }, [unread, place]);
+    // Without rendering, because the task bar also shows the title of a hidden window.
+    const update = () => {
+      const unread = unreadIn(incidents.get());
+      document.title = `${unread > 0 ? `(${unread}) ` : ''}${place} · Synod`;
+    };
+    update();
+    return incidents.subscribe(update);
+  }, [place]);
 }

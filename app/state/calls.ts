@@ -32,7 +32,7 @@ const always = { networkMode: 'always', retry: false, gcTime: 0 } as const;
 export const queryClient = new QueryClient({
   defaultOptions: {
     // Many questions run commands on hosts, so the window's focus does not repeat them.
-    queries: { ...always, refetchOnWindowFocus: false, refetchOnReconnect: false, refetchIntervalInBackground: true },
+    queries: { ...always, refetchOnWindowFocus: false, refetchOnReconnect: false },
     mutations: always,
   },
 });

@@ -1,5 +1,6 @@
 /** The engine's clock. All ages are measured on it. */
 import { useSyncExternalStore } from 'react';
+import { whileVisible } from './attention.ts';
 import { createStore } from './store.ts';
 
 let engineAheadMs = 0;
@@ -16,19 +17,22 @@ export function engineNow(): number {
 const TICK_MS = 500;
 const ticked = createStore(Date.now());
 let readers = 0;
-let timer: ReturnType<typeof setInterval> | undefined;
+let stopTicking = () => {};
+
+function tick(): () => void {
+  ticked.set(engineNow());
+  const timer = setInterval(() => ticked.set(engineNow()), TICK_MS);
+  return () => clearInterval(timer);
+}
 
 function subscribe(listener: () => void): () => void {
   const unsubscribe = ticked.subscribe(listener);
-  if (readers === 0) {
-    ticked.set(engineNow());
-    timer = setInterval(() => ticked.set(engineNow()), TICK_MS);
-  }
+  if (readers === 0) stopTicking = whileVisible(tick);
   readers += 1;
   return () => {
     unsubscribe();
     readers -= 1;
-    if (readers === 0) clearInterval(timer);
+    if (readers === 0) stopTicking();
   };
 }
 

@@ -28,9 +28,8 @@ export interface Connection {
 const NO_CONNECTION = 'The request was not sent because the console is not connected to its engine.';
 const FIRST_RETRY_MS = 250;
 const SLOWEST_RETRY_MS = 8_000;
-/** The engine sends the state of the fleet at least once a second. After this silence, that state counts as unknown. */
-const SILENT_AFTER_MS = 2_500;
-const LOOK_EVERY_MS = 250;
+/** If the next snapshot of the fleet is this late, the state of the fleet counts as unknown. */
+const SILENT_AFTER_MS = 1_500;
 
 export const connection = createStore<Connection>({
   state: 'connecting',
@@ -39,7 +38,7 @@ export const connection = createStore<Connection>({
   retryAtUnixMs: null,
 });
 
-/** Whether the engine is connected and has sent something within `SILENT_AFTER_MS`. */
+/** Whether the engine is connected and its snapshots arrive in time. */
 export function useEngineReached(): boolean {
   return useStore(connection, (link) => link.state === 'online');
 }
@@ -51,13 +50,18 @@ export function connect(): void {
     if (event.source === window && event.data === 'synod:port' && port !== undefined) usePort(port);
   });
   if (desktop === null) openSocket(0);
-  setInterval(judgeSilence, LOOK_EVERY_MS);
 }
 
-/** Called for each snapshot from the engine. */
-export function engineSpoke(): void {
-  spokeAtUnixMs = Date.now();
-  judgeSilence();
+/** Called for each snapshot from the engine. `nextInMs`: when the next one is due. */
+export function engineSpoke(nextInMs = 1000): void {
+  const sinceUnixMs = Date.now();
+  const become = (state: 'online' | 'silent') => {
+    const link = connection.get();
+    if (link.client !== null && link.state !== state) connection.set({ ...link, state, sinceUnixMs });
+  };
+  become('online');
+  clearTimeout(silence);
+  silence = setTimeout(() => become('silent'), nextInMs + SILENT_AFTER_MS);
 }
 
 /** Starts the next connection attempt now. */
@@ -80,13 +84,7 @@ export function engineLink(): Link {
 
 let currentLink: Link | null = null;
 let retryNow: (() => void) | null = null;
-let spokeAtUnixMs = 0;
-
-function judgeSilence(): void {
-  const link = connection.get();
-  const state = Date.now() - spokeAtUnixMs > SILENT_AFTER_MS ? 'silent' : 'online';
-  if (link.client !== null && link.state !== state) connection.set({ ...link, state, sinceUnixMs: spokeAtUnixMs });
-}
+let silence: ReturnType<typeof setTimeout> | undefined;
 
 function usePort(port: MessagePort): void {
   // Before the link listens, so that a call which fails for it finds the connection lost.
@@ -124,7 +122,7 @@ function openSocket(attempt: number): void {
 function online(link: Link): void {
   const client = createORPCClient<EngineClient>(link);
   currentLink = link;
-  spokeAtUnixMs = Date.now();
+  engineSpoke();
   connection.set({ state: 'online', client, sinceUnixMs: Date.now(), retryAtUnixMs: null });
 }
 

@@ -3,7 +3,7 @@
  * frame, so live data costs at most one render per frame. If several stores have changed and one frame has no time for
  * all of them, the rest follow in the next frame.
  */
-import { useSyncExternalStore } from 'react';
+import { useCallback, useSyncExternalStore } from 'react';
 
 export interface Store<T> {
   readonly get: () => T;
@@ -83,11 +83,28 @@ function nextFrame(run: () => void): void {
   document.addEventListener('visibilitychange', go);
 }
 
+/** The readers that have missed a change while the page was hidden. */
+const outdated = new Set<() => void>();
+
+function renderOutdated(): void {
+  for (const render of outdated) render();
+  outdated.clear();
+}
+
+function renderIfVisible(render: () => void): void {
+  if (!document.hidden) return render();
+  outdated.add(render);
+  document.addEventListener('visibilitychange', renderOutdated, { once: true });
+}
+
+/** A hidden page renders a change only when it is shown again. */
 export function useStore<T>(store: Store<T>): T;
 /** `select` must return a part of the value, not a new object for each call. */
 export function useStore<T, S>(store: Store<T>, select: (value: T) => S): S;
 export function useStore<T, S>(store: Store<T>, select?: (value: T) => S): T | S {
   const get = () => (select === undefined ? store.get() : select(store.get()));
+  const { subscribe } = store;
+  const listen = useCallback((render: () => void) => subscribe(() => renderIfVisible(render)), [subscribe]);
   // The third argument is used when tests render to text.
-  return useSyncExternalStore(store.subscribe, get, get);
+  return useSyncExternalStore(listen, get, get);
 }

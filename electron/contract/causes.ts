@@ -51,6 +51,8 @@ export const nodeRecordingSchema = z.object({
     .optional(),
   /** Its host was reporting to the console at `readAtUnixMs`. */
   isHostReachable: z.boolean().optional(),
+  /** It was a member in the period, and has left the cluster since. */
+  isRemoved: z.boolean().optional(),
   /** Why the record could not be read completely, and what to do. null: it was read. */
   problem: z.string().nullable(),
   remedies: remediesSchema,

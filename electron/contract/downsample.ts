@@ -61,7 +61,9 @@ function orNull(value: number): number | null {
 }
 
 function knownHalves(values: Float64Array, { start, middle, end }: Span): Float64Array[] {
-  return [values.subarray(start, middle), values.subarray(middle, end)].map((half) => half.filter((value) => !Number.isNaN(value)));
+  return [values.subarray(start, middle), values.subarray(middle, end)].map((half) =>
+    half.filter((value) => !Number.isNaN(value)),
+  );
 }
 
 function means(values: Float64Array, span: Span): number[] {

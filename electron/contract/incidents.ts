@@ -7,7 +7,7 @@ import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { membershipSchema } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
-import { clusterIdSchema, hostIdSchema, nameSchema, nodeIdSchema } from './model.ts';
+import { clusterIdSchema, hostIdSchema, nameSchema } from './model.ts';
 import { timelineEventSchema } from './timeline-event.ts';
 
 /** Milliseconds since 1970 on the engine's clock, up to the year 9999. */

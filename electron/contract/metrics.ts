@@ -48,7 +48,11 @@ export const metrics = {
     cpuPressureRatio: { unit: 'ratio', help: 'Fraction of time in which at least one task waited for a CPU.' },
     memoryPressureRatio: { unit: 'ratio', help: 'Fraction of time in which at least one task waited for memory.' },
     memoryStallRatio: { unit: 'ratio', help: 'Fraction of time in which all tasks waited for memory.' },
-    ioPressureRatio: { title: 'Disk pressure', unit: 'ratio', help: 'Fraction of time in which at least one task waited for a disk.' },
+    ioPressureRatio: {
+      title: 'Disk pressure',
+      unit: 'ratio',
+      help: 'Fraction of time in which at least one task waited for a disk.',
+    },
     ioStallRatio: { unit: 'ratio', help: 'Fraction of time in which all tasks waited for a disk.' },
     clockOffsetMs: { unit: 'ms', help: 'Host clock minus console clock.' },
     clockDoubtMs: { unit: 'ms', help: 'Uncertainty of the clock offset, plus or minus.' },
@@ -71,9 +75,13 @@ export const metrics = {
     decidedUpTo: { title: 'Log progress', unit: 'count', help: 'Every slot up to this one is decided.', exact: true },
     appliedUpTo: { title: 'Applied log', unit: 'count', help: 'Every slot up to this one is applied.', exact: true },
     commitP50Ms: { unit: 'ms', help: 'Median time from a write request to its response.' },
-    commitP99Ms: { title: 'Commit latency', unit: 'ms', help: '99th percentile of the time from a write request to its response.' },
+    commitP99Ms: {
+      title: 'Commit latency',
+      unit: 'ms',
+      help: '99th percentile of the time from a write request to its response.',
+    },
     fsyncP50Ms: { unit: 'ms', help: 'Median duration of a group commit to the log.' },
-    fsyncP99Ms: { title: 'Disk sync', unit: 'ms', help: '99th percentile duration of a group commit to the log.' },
+    fsyncP99Ms: { title: 'Sync latency', unit: 'ms', help: '99th percentile duration of a group commit to the log.' },
     writesPerSecond: { title: 'Writes', unit: 'perSecond', help: 'Acknowledged writes.' },
     believedLeader: {
       unit: 'id',
@@ -89,22 +97,51 @@ export const metrics = {
     residentBytes: { title: 'Node memory', unit: 'bytes', help: 'Resident memory.' },
     slowestPeerMs: { title: 'Slowest peer round trip', unit: 'ms', help: 'Longest round trip to a peer.' },
     callsPerSecond: { title: 'Requests', unit: 'perSecond', help: 'Client requests, with any outcome.' },
-    failedCallsPerSecond: { title: 'Failed requests', unit: 'perSecond', help: 'Requests that were refused, timed out or failed.' },
-    refusedHandshakesPerSecond: { title: 'Refused connections', unit: 'perSecond', help: 'Refused client connections.' },
+    failedCallsPerSecond: {
+      title: 'Failed requests',
+      unit: 'perSecond',
+      help: 'Requests that were refused, timed out or failed.',
+    },
+    refusedHandshakesPerSecond: {
+      title: 'Refused connections',
+      unit: 'perSecond',
+      help: 'Refused client connections.',
+    },
     callP50Ms: { unit: 'ms', help: 'Median latency of non-streaming requests.' },
     callP99Ms: { title: 'Request latency', unit: 'ms', help: '99th percentile latency of non-streaming requests.' },
-    clientReceiveBytesPerSecond: { title: 'Received', unit: 'bytesPerSecond', help: 'Bytes received in client requests.' },
-    clientSendBytesPerSecond: { title: 'Sent', unit: 'bytesPerSecond', help: 'Bytes sent in responses and watch events.' },
+    clientReceiveBytesPerSecond: {
+      title: 'Received',
+      unit: 'bytesPerSecond',
+      help: 'Bytes received in client requests.',
+    },
+    clientSendBytesPerSecond: {
+      title: 'Sent',
+      unit: 'bytesPerSecond',
+      help: 'Bytes sent in responses and watch events.',
+    },
     connections: { title: 'Connections', unit: 'count', help: 'Open connections on the client port.' },
     watchers: { title: 'Watchers', unit: 'count', help: 'Active watchers.' },
-    databaseBytes: { title: 'Database size', unit: 'bytes', help: 'Size of the database in memory: keys, their history and leases.' },
-    quotaUsedRatio: { title: 'Quota used', unit: 'ratio', help: 'Fraction of the quota in use. Above 1, puts are refused.' },
+    databaseBytes: {
+      title: 'Database size',
+      unit: 'bytes',
+      help: 'Size of the database in memory: keys, their history and leases.',
+    },
+    quotaUsedRatio: {
+      title: 'Quota used',
+      unit: 'ratio',
+      help: 'Fraction of the quota in use. Above 1, puts are refused.',
+    },
     keys: { title: 'Keys', unit: 'count', help: 'Keys in the database.' },
     leases: { title: 'Leases', unit: 'count', help: 'Leases that have not expired.' },
   },
   cluster: {
     writesPerSecond: { unit: 'perSecond', help: 'Writes acknowledged by all nodes.' },
-    leader: { unit: 'id', help: 'Member slot of the agreed leader, or 0 if there is none.', exact: true, merge: 'zeroOrLatest' },
+    leader: {
+      unit: 'id',
+      help: 'Member slot of the agreed leader, or 0 if there is none.',
+      exact: true,
+      merge: 'zeroOrLatest',
+    },
     ballot: { unit: 'id', help: 'Ballot of the agreed leader.', exact: true, merge: 'latest' },
     callsPerSecond: { unit: 'perSecond', help: 'Client requests to all nodes, with any outcome.' },
     failedCallsPerSecond: { unit: 'perSecond', help: 'Requests to all nodes that were refused, timed out or failed.' },
@@ -119,7 +156,9 @@ export const metrics = {
 } as const satisfies Record<string, Record<string, Metric>>;
 
 export type SubjectKind = keyof typeof metrics;
-export type MetricName<Kind extends SubjectKind = SubjectKind> = Kind extends unknown ? keyof (typeof metrics)[Kind] : never;
+export type MetricName<Kind extends SubjectKind = SubjectKind> = Kind extends unknown
+  ? keyof (typeof metrics)[Kind]
+  : never;
 export const subjectKinds = Object.keys(metrics) as SubjectKind[];
 
 /** Returns null for an invalid subject. */

@@ -9,7 +9,7 @@ const os = implement(fleetCalls);
 
 export function fleetHandlers({ fleet, store, follower }: { fleet: LiveFleet; store: FleetStore; follower: Follower }) {
   return os.router({
-    changes: os.changes.handler(({ signal }) => changesOf(fleet.watch(signal))),
+    changes: os.changes.handler(({ input, signal }) => changesOf(fleet.watch(signal, input?.intervalMs))),
     get: os.get.handler(async ({ input }) => {
       const { follow } = input ?? {};
       if (follow === undefined) return fleet.snapshot();

@@ -336,15 +336,15 @@ export class LiveFleet {
     };
   }
 
-  /** The snapshot now and after changes, at most four times a second. */
-  watch(signal?: AbortSignal): AsyncGenerator<FleetSnapshot, void, void> {
+  /** The snapshot now and after changes. */
+  watch(signal?: AbortSignal, minIntervalMs = SNAPSHOT_INTERVAL_MS): AsyncGenerator<FleetSnapshot, void, void> {
     return latest({
       read: () => this.snapshot(),
       subscribe: (onChange) => {
         this.#listeners.add(onChange);
         return () => this.#listeners.delete(onChange);
       },
-      minIntervalMs: SNAPSHOT_INTERVAL_MS,
+      minIntervalMs,
       signal,
     });
   }

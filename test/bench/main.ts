@@ -26,6 +26,7 @@
  *   counting   what counting its clients' calls costs a node
  *   stamps     what times, authors and the log in a store cost in puts and memory, beside 0.3.0
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
+ *   window     CPU time of the desktop application on an idle overview and minimised, beside another checkout
  *   drill      what a long drill costs the engine
  *
  * It also runs the trials that `npm run test:long -- --help` lists.
@@ -83,6 +84,7 @@ const suites: Readonly<Record<string, Suite>> = {
   counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
   stamps: { load: async () => (await import('./stamps.ts')).benchStamps, file: 'stamps.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
+  window: { load: async () => (await import('./console/window.ts')).benchWindow, file: 'console/window.ts' },
   drill: { load: async () => (await import('./drill.ts')).benchDrill, file: 'drill.ts' },
 };
 

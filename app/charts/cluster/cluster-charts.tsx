@@ -1,40 +1,27 @@
 /** The panel with a cluster's charts. */
 import { memo, useMemo } from 'react';
-import type { ClusterView } from '../../../electron/contract/model.ts';
-import { seriesKey } from '../../../electron/contract/series.ts';
-import { useHosts } from '../../live/fleet.ts';
-import { useLinkAtTime } from '../../route/router.ts';
+import type { Membership } from '../../../electron/contract/history.ts';
 import { seriesOf } from '../chart-line.ts';
 import { ChartPanel } from '../chart-panel.tsx';
 import { reignSeries } from '../reigns.ts';
-import { ChartGrid, TimeChart } from '../time-chart.tsx';
+import { ChartGrid } from '../time-chart.tsx';
 import type { ChartSpec } from '../use-chart.ts';
-import { type ChartedMember, chartGroups } from './cluster-specs.ts';
-import { ClientsLane, LeaderLanes } from './lanes.tsx';
+import { useMembersOfPeriod } from '../use-members.ts';
+import { chartGroups } from './cluster-specs.ts';
+import { AvailabilityLane, LeaderLanes } from './lanes.tsx';
 
-type Part = keyof ReturnType<typeof chartGroups>;
+export type ChartSet = keyof ReturnType<typeof chartGroups>;
 
-export default function ClusterCharts({ cluster, only = 'all' }: { cluster: ClusterView; only?: Part }) {
-  const hosts = useHosts();
-  const members = cluster.nodes.map(({ memberSlot, nodeId, name, hostId }): ChartedMember => {
-    const hostName = hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
-    return { memberSlot, nodeId, name, hostId, hostName };
-  });
-  const identity = JSON.stringify(members);
-  return <MemberCharts clusterId={cluster.clusterId} name={cluster.name} identity={identity} only={only} />;
-}
-
-/** `identity`: the members as JSON, so that charts render only when they change, not with each snapshot of the fleet. */
-export const MemberCharts = memo(function MemberCharts(props: {
+/** `members`: present and former ones. */
+export default memo(function ClusterCharts(props: {
   clusterId: string;
   name: string;
-  identity: string;
-  only?: Part;
+  members: readonly Membership[];
+  only: ChartSet;
 }) {
-  const { clusterId, name, identity, only = 'all' } = props;
-  const isOverview = only === 'overview';
-  const hasAllLanes = only === 'service' || only === 'lanes' || only === 'all';
-  const members = useMemo(() => JSON.parse(identity) as readonly ChartedMember[], [identity]);
+  const { clusterId, name, only } = props;
+  const members = useMembersOfPeriod(props.members);
+  const showsLeader = only === 'lanes' || only === 'all';
   const groups = useMemo(
     () => Object.entries<ChartSpec[]>(chartGroups(clusterId, members)[only]),
     [members, clusterId, only],
@@ -42,33 +29,21 @@ export const MemberCharts = memo(function MemberCharts(props: {
   const series = useMemo(
     () => [
       ...seriesOf(groups.flatMap(([, specs]) => specs)),
-      ...(hasAllLanes
-        ? [seriesKey(clusterId, 'clientService'), ...members.flatMap(({ nodeId }) => reignSeries(nodeId))]
-        : []),
+      ...(showsLeader ? members.flatMap(({ nodeId }) => reignSeries(nodeId)) : []),
     ],
-    [groups, hasAllLanes, members, clusterId],
-  );
-  const toAll = useLinkAtTime()({ screen: 'cluster', clusterId, tab: 'charts' });
-  const aside = isOverview && (
-    <a className="text-xs text-accent underline" href={toAll}>
-      All charts
-    </a>
+    [groups, showsLeader, members],
   );
   const lanes = (
     <>
-      {hasAllLanes && <ClientsLane clusterId={clusterId} />}
-      <LeaderLanes clusterId={clusterId} members={members} withDissent={hasAllLanes} />
+      <AvailabilityLane clusterId={clusterId} />
+      {showsLeader && <LeaderLanes clusterId={clusterId} />}
     </>
   );
   return (
-    <ChartPanel subject={name} series={series} clusterId={clusterId} aside={aside} lanes={lanes}>
-      {groups.map(([title, specs]) =>
-        isOverview ? (
-          specs.map((spec) => <TimeChart key={spec.title} spec={spec} shape="strip" />)
-        ) : (
-          <ChartGrid key={title} title={title} specs={specs} />
-        ),
-      )}
+    <ChartPanel subject={name} {...{ series, clusterId, members, lanes }}>
+      {groups.map(([title, specs]) => (
+        <ChartGrid key={title} title={title} specs={specs} />
+      ))}
     </ChartPanel>
   );
 });

@@ -1,18 +1,11 @@
 /** The charts of a cluster, from what its clients get down to its hosts. */
-import { metrics, splitSeriesKey } from '../../../electron/contract/metrics.ts';
+import type { Membership } from '../../../electron/contract/history.ts';
+import { type MetricName, metricNamed, metrics, splitSeriesKey } from '../../../electron/contract/metrics.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
-import type { ChartLine } from '../chart-line.ts';
-import { type ChartedMetric, metricLooks, units } from '../metric-looks.ts';
+import { type ChartLine, plainLine } from '../chart-line.ts';
+import { styleOf } from '../chart-styles.ts';
 import type { ChartSpec } from '../use-chart.ts';
-import { lagKey, lagSpans, withLag } from './progress.ts';
-
-export interface ChartedMember {
-  readonly memberSlot: number;
-  readonly nodeId: string;
-  readonly name: string;
-  readonly hostId: string;
-  readonly hostName: string;
-}
+import { lagKey, lagSpans, REACHED, withLag } from './progress.ts';
 
 /** A node that reports the second metric and not the first had nothing to measure. Earlier releases count no calls. */
 const signsOfLife: Readonly<Record<string, string>> = {
@@ -22,28 +15,34 @@ const signsOfLife: Readonly<Record<string, string>> = {
 };
 
 /** One line for each node, or for each host. */
-function chartOf(metric: ChartedMetric, members: readonly ChartedMember[]): ChartSpec {
+export function chartOf(metric: MetricName, members: readonly Membership[]): ChartSpec {
   const isOfHost = metric in metrics.host;
   const sign = metric === 'slowestPeerMs' && members.length === 1 ? 'decidedUpTo' : signsOfLife[metric];
-  const lines = members.map(({ memberSlot, nodeId, name, hostId, hostName }) => ({
-    series: `${isOfHost ? hostId : nodeId}/${metric}`,
-    name: isOfHost ? hostName : name,
-    colour: nodeColour(memberSlot),
-    group: memberSlot,
-    ...(sign && { idleWhile: `${nodeId}/${sign}` }),
-  }));
-  return {
-    ...metricLooks[metric],
-    ...(metric === 'decidedUpTo' && { derive: withLag, annotate: lagSpans }),
-    // While a node is replaced on its own host, that host has two members.
-    lines: [...new Map(lines.map((line) => [line.series, line])).values()],
-  };
+  const lines = new Map<string, ChartLine>();
+  for (const member of members) {
+    const series = `${isOfHost ? member.hostId : member.nodeId}/${metric}`;
+    lines.set(series, {
+      series,
+      name: isOfHost ? member.hostName : member.name,
+      colour: nodeColour(member.memberSlot),
+      group: member.memberSlot,
+      // A host on which a node was replaced has one line for both members.
+      joinedAtUnixMs: (lines.get(series) ?? member).joinedAtUnixMs,
+      leftAtUnixMs: member.leftAtUnixMs,
+      ...(sign && { idleWhile: `${member.nodeId}/${sign}` }),
+    });
+  }
+  const chart = { ...styleOf(metric), lines: [...lines.values()] };
+  if (metric !== 'decidedUpTo') return chart;
+  // This line covers the nodes that are level, so a node's colour appears only where it falls behind.
+  const reached = { ...plainLine(REACHED, 'committed', 'dim'), isFilled: true } as const;
+  return { ...chart, lines: [...chart.lines, reached], derive: withLag, annotate: lagSpans };
 }
 
 /** One chart for each metric of these series. All nodes are drawn, for comparison. Leader and service have lanes instead. */
-export function chartsOfSeries(series: readonly string[], members: readonly ChartedMember[]): ChartSpec[] {
+export function chartsOfSeries(series: readonly string[], members: readonly Membership[]): ChartSpec[] {
   return [...new Set(series.map((key) => splitSeriesKey(key).metric))]
-    .filter((metric): metric is ChartedMetric => Object.hasOwn(metricLooks, metric))
+    .filter((metric): metric is MetricName => metricNamed(metric)?.title !== undefined)
     .map((metric) => chartOf(metric, members));
 }
 
@@ -52,50 +51,39 @@ function withMedian(spec: ChartSpec): ChartSpec {
     { ...line, part: 'p99' },
     { ...line, part: 'median', series: line.series.replace('P99', 'P50'), isMinor: true },
   ]);
-  return { ...spec, unit: 'ms', remark: 'p99; dotted: median', lines };
+  return { ...spec, unit: 'ms', lines };
 }
 
 /** For each place that shows charts, its groups by name. */
-export function chartGroups(clusterId: string, members: readonly ChartedMember[]) {
-  const of = (metric: ChartedMetric) => chartOf(metric, members);
-  const total = (metric: ChartedMetric, name: string, colour: string): ChartLine => ({
-    series: `${clusterId}/${metric}`,
-    name,
-    colour: `var(--color-${colour})`,
-    group: null,
-  });
-  const calls = {
-    ...metricLooks.callsPerSecond,
-    lines: [total('callsPerSecond', 'all requests', 'accent'), total('writesPerSecond', 'writes', 'text')],
+export function chartGroups(clusterId: string, members: readonly Membership[]) {
+  const of = (metric: MetricName) => chartOf(metric, members);
+  const each = (...names: MetricName[]) => names.map(of);
+  const total = (metric: MetricName, name: string, colour: string) => plainLine(`${clusterId}/${metric}`, name, colour);
+  const requests: ChartSpec = {
+    ...styleOf('callsPerSecond'),
+    lines: [{ ...total('callsPerSecond', 'all', 'accent'), isFilled: true }, total('writesPerSecond', 'writes', 'dim')],
   };
-  const errors = {
-    ...units.rate,
+  const errors: ChartSpec = {
+    ...styleOf('failedCallsPerSecond'),
     title: 'Errors',
     lines: [
-      total('failedCallsPerSecond', 'failed requests', 'bad'),
-      total('refusedHandshakesPerSecond', 'refused connections', 'text'),
+      { ...total('failedCallsPerSecond', 'requests', 'bad'), isFilled: true },
+      total('refusedHandshakesPerSecond', 'connections', 'dim'),
     ],
   };
   const progress = of('decidedUpTo');
-  const lagLines = progress.lines.map((line) => ({ ...line, series: lagKey(line.series) }));
-  const lag = { ...units.count, title: 'Lag', unit: 'slots', derive: withLag, lines: lagLines };
-  const service = [calls, errors, withMedian(of('callP99Ms'))];
+  const lagLines = progress.lines.slice(0, -1).map((line) => ({ ...line, series: lagKey(line.series) }));
+  const lag = { ...styleOf('decidedUpTo'), title: 'Lag', isCounter: false, derive: withLag, lines: lagLines };
   return {
-    overview: { '': [progress, of('fsyncP99Ms'), of('cpuRatio')] },
-    service: { '': service },
+    overview: { '': [requests, errors, of('callP99Ms'), progress, ...each('fsyncP99Ms', 'cpuRatio')] },
     lanes: {},
-    clients: {
-      '': service,
-      Traffic: (['clientReceiveBytesPerSecond', 'clientSendBytesPerSecond', 'connections', 'watchers'] as const).map(
-        of,
-      ),
-    },
+    clients: { '': each('clientReceiveBytesPerSecond', 'clientSendBytesPerSecond', 'connections') },
     all: {
-      Clients: service,
-      Database: (['databaseBytes', 'quotaUsedRatio', 'residentBytes', 'keys', 'leases', 'watchers'] as const).map(of),
+      Clients: [requests, errors, withMedian(of('callP99Ms'))],
+      Database: each('databaseBytes', 'quotaUsedRatio', 'residentBytes', 'keys', 'leases', 'watchers'),
       Consensus: [withMedian(of('commitP99Ms')), of('slowestPeerMs'), progress, lag],
-      Disk: [withMedian(of('fsyncP99Ms')), of('dataBytes'), of('diskUsedRatio')],
-      Host: [of('cpuRatio'), of('memoryUsedRatio'), of('eventLoopLagMs')],
+      Disk: [withMedian(of('fsyncP99Ms')), ...each('dataBytes', 'diskUsedRatio')],
+      Host: each('cpuRatio', 'memoryUsedRatio', 'eventLoopLagMs'),
     },
   } satisfies Record<string, Record<string, ChartSpec[]>>;
 }

@@ -2,7 +2,7 @@
 import type { Recording } from '../../live/recording.ts';
 import { figureAt, heldValues, type Row, rowsOf } from '../../live/rows.ts';
 import { plural } from '../../words/format.ts';
-import type { ChartLine } from '../chart-line.ts';
+import { type ChartLine, existsAt } from '../chart-line.ts';
 import { gapsIn } from '../gaps.ts';
 import type { Span } from '../spans.tsx';
 
@@ -12,6 +12,9 @@ const SKEW_MS = 2000;
 /** They are not further apart than this for many rows on end. */
 const USUAL_SKEW_MS = 1500;
 const STEADY_ROWS = 5;
+
+/** The series of the slot that all nodes without a lag have reached. */
+export const REACHED = 'log/reached';
 
 export const lagKey = (decided: string) => decided.replace(DECIDED, '/lag');
 
@@ -59,6 +62,7 @@ export function withLag(rows: readonly Row[]): readonly Row[] {
       [lagKey(key), column((own, all) => Math.max(0, all - own))],
     ];
   });
+  series.push([REACHED, reached.map((slot) => (Number.isFinite(slot) ? slot : null))]);
   return rowsOf({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
 }
 
@@ -73,7 +77,8 @@ function lagText(slots: readonly number[]): string {
 export function lagSpans(recording: Recording, lines: readonly ChartLine[]): Span[] {
   const { rows, fromUnixMs } = recording;
   const ofAll = gapsIn(recording, (row) => lines.some(({ series }) => figureAt(row, series) !== null));
-  return lines.flatMap(({ series, name, colour }) => {
+  return lines.flatMap((line) => {
+    const { series, name, colour } = line;
     const key = lagKey(series);
     const lagAt = (row: Row) => figureAt(row, key) ?? 0;
     const known = rows.filter((row) => figureAt(row, key) !== null);
@@ -83,8 +88,8 @@ export function lagSpans(recording: Recording, lines: readonly ChartLine[]): Spa
         const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
         return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
       });
-    const silences = gapsIn(recording, (row) => figureAt(row, series) !== null)
-      .filter((gap) => gap.fromUnixMs > fromUnixMs)
+    const silences = gapsIn(recording, (row) => figureAt(row, series) !== null || !existsAt(line, row))
+      .filter((gap) => gap.fromUnixMs > Math.max(fromUnixMs, line.joinedAtUnixMs ?? 0))
       .filter(
         (gap) =>
           !ofAll.some((all) => all.fromUnixMs - gap.fromUnixMs <= SKEW_MS && gap.toUnixMs - all.toUnixMs <= SKEW_MS),

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { rowsOf } from '../../live/rows.ts';
-import { fileName } from './chart-data.ts';
-import { csvOf } from './csv.ts';
+import { csvOf, fileName } from './csv.ts';
 
 const line = { colour: 'red', group: 1 };
 

@@ -1,8 +1,9 @@
 import { figureAt } from '../../live/rows.ts';
-import { type ChartData, columnName } from './chart-data.ts';
+import { type ChartLine, lineName } from '../chart-line.ts';
+import type { Chart } from '../use-chart.ts';
 
 /** A chart as CSV (RFC 4180): one row per moment, one column per line, times in UTC. Unknown values are empty. */
-export function csvOf(chart: Pick<ChartData, 'unit' | 'lines' | 'recording'>): string {
+export function csvOf(chart: Pick<Chart, 'unit' | 'lines' | 'recording'>): string {
   const header = ['time (UTC)', ...chart.lines.map((line) => columnName(chart, line))];
   const rows = chart.recording.rows.map((row) => [
     new Date(row.t).toISOString(),
@@ -13,4 +14,16 @@ export function csvOf(chart: Pick<ChartData, 'unit' | 'lines' | 'recording'>): s
 
 function quoted(cell: string): string {
   return /[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+}
+
+/** "node-1 p99 (ms)". */
+export function columnName({ unit }: Pick<Chart, 'unit'>, line: ChartLine): string {
+  return `${lineName(line)} (${unit})`;
+}
+
+/** "orders-eu-commit-latency-2026-12-17T235100Z.csv": subject, chart and start of the range. */
+export function fileName(subject: string, chart: Pick<Chart, 'title' | 'recording'>, extension: string): string {
+  const from = new Date(chart.recording.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
+  const name = `${subject} ${chart.title}`.toLowerCase().replace(/[^a-z0-9]+/g, '-');
+  return `${name}-${from}Z.${extension}`;
 }

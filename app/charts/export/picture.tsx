@@ -2,24 +2,22 @@
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { CartesianGrid, Line, LineChart, ReferenceArea, ReferenceLine, XAxis, YAxis } from 'recharts';
-import type { FaultPeriod, Mark } from '../../../electron/contract/history.ts';
 import { timeAxis, valueAxis } from '../axes.ts';
 import { isUnknown, lineLook, lineName } from '../chart-line.ts';
 import { HEIGHT, pointsOf, WIDTH } from '../curves.ts';
 import { gapsIn } from '../gaps.ts';
-import { arranged } from '../spans.tsx';
-import type { ChartData } from './chart-data.ts';
+import { arranged, type Span } from '../spans.tsx';
+import type { Chart } from '../use-chart.ts';
 
 const size = { width: 1200, height: 400 };
 /** Pixels per unit. 2 keeps the picture sharp in print. */
 const SCALE = 2;
-const margin = { top: 124, right: 44, bottom: 8, left: 24 };
+const margin = { top: 96, right: 44, bottom: 8, left: 24 };
 
 interface Pictured {
   readonly subject: string;
-  readonly chart: ChartData;
-  readonly faults: readonly FaultPeriod[];
-  readonly marks: readonly Mark[];
+  readonly chart: Chart;
+  readonly spans: readonly Span[];
 }
 
 export async function pictureOf(pictured: Pictured): Promise<Blob> {
@@ -43,15 +41,9 @@ export async function pictureOf(pictured: Pictured): Promise<Blob> {
   );
 }
 
-function Picture({ subject, chart, faults, marks }: Pictured) {
+function Picture({ subject, chart, spans }: Pictured) {
   const { title, unit, lines, recording, bottom, top, limit } = chart;
   const { fromUnixMs, toUnixMs } = recording;
-  const spans = [...faults, ...marks].map((one) => ({
-    fromUnixMs: one.fromUnixMs,
-    toUnixMs: one.toUnixMs ?? toUnixMs,
-    text: one.title,
-    colour: 'faultId' in one ? 'var(--color-fault)' : 'var(--color-accent)',
-  }));
   const gaps = gapsIn(recording, (row) => !isUnknown(lines, row)).map((gap) => ({
     ...gap,
     text: 'unknown',
@@ -74,12 +66,15 @@ function Picture({ subject, chart, faults, marks }: Pictured) {
             {line.isMinor === true ? '┄' : '━'} {lineName(line)}
           </tspan>
         ))}
+        <tspan dx={16} fill="var(--color-warn)">
+          {limit?.text}
+        </tspan>
       </text>
       <CartesianGrid vertical={false} stroke="var(--color-line)" />
       <XAxis {...timeAxis(recording)} tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))} />
       <YAxis {...valueAxis(chart)} />
       {arranged([...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])], recording, plotWidth).map(
-        ({ span, row, left, room }) => (
+        ({ span, left, room }) => (
           <g key={`${span.fromUnixMs} ${span.text}`}>
             <ReferenceArea
               x1={Math.max(fromUnixMs, span.fromUnixMs)}
@@ -92,7 +87,7 @@ function Picture({ subject, chart, faults, marks }: Pictured) {
             <svg
               aria-hidden
               x={plotLeft + (plotWidth * left) / 100}
-              y={margin.top - 18 - 16 * row}
+              y={margin.top - 18}
               width={(plotWidth * room) / 100}
             >
               <text y={12} fontSize={11} fill={span.colour}>
@@ -102,14 +97,7 @@ function Picture({ subject, chart, faults, marks }: Pictured) {
           </g>
         ),
       )}
-      {limit && (
-        <ReferenceLine
-          y={limit.value}
-          stroke="var(--color-warn)"
-          strokeDasharray="4 4"
-          label={{ value: limit.text, position: 'insideTopLeft', fill: 'var(--color-warn)', fontSize: 11 }}
-        />
-      )}
+      {limit && <ReferenceLine y={limit.value} stroke="var(--color-warn)" strokeDasharray="4 4" />}
       {lines.map((line) => (
         <Line
           key={line.series}

@@ -1,13 +1,16 @@
-import { type ComponentProps, lazy, Suspense } from 'react';
+import { lazy, Suspense } from 'react';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ChartSet } from '../../charts/cluster/cluster-charts.tsx';
+import { useCoverage } from '../../live/coverage.ts';
 import { Busy } from '../../ui/busy.tsx';
 
 const ClusterCharts = lazy(() => import('../../charts/cluster/cluster-charts.tsx'));
 
 /** A cluster's charts. They are loaded lazily, because the first screen does not need recharts. */
-export function LazyCharts(props: ComponentProps<typeof ClusterCharts>) {
+export function LazyCharts({ cluster: { clusterId, name }, only = 'all' }: { cluster: ClusterView; only?: ChartSet }) {
+  const members = useCoverage()?.find((one) => one.clusterId === clusterId)?.members;
+  const busy = <Busy className="surface min-h-140 justify-center">Loading the charts…</Busy>;
   return (
-    <Suspense fallback={<Busy className="surface min-h-40 justify-center">Loading the charts…</Busy>}>
-      <ClusterCharts {...props} />
-    </Suspense>
+    <Suspense fallback={busy}>{members ? <ClusterCharts {...{ clusterId, name, members, only }} /> : busy}</Suspense>
   );
 }

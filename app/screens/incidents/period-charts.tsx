@@ -1,22 +1,28 @@
-/** The charts of the evidence, with scrubber, incidents and events on the same axis. Other charts are shown on request. */
+/** The charts of the evidence, with incidents and events on the same axis. Other charts are shown on request. */
 import { useContext, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import type { Explanation, PostMortem } from '../../../electron/contract/causes.ts';
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
 import { reportIn } from '../../../electron/contract/post-mortem.ts';
-import { type Inquiry, InquiryContext, RecordingContext } from '../../charts/chart-context.ts';
+import {
+  type Inquiry,
+  InquiryContext,
+  pointedAt,
+  RecordingContext,
+  useShownRecording,
+} from '../../charts/chart-context.ts';
 import { seriesOf } from '../../charts/chart-line.ts';
-import { MemberCharts } from '../../charts/cluster/cluster-charts.tsx';
+import ClusterCharts from '../../charts/cluster/cluster-charts.tsx';
 import { chartsOfSeries } from '../../charts/cluster/cluster-specs.ts';
-import { type Charted, ChartsOfHost } from '../../charts/host-charts.tsx';
+import { ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
 import { distanceMs } from '../../live/bundle.ts';
-import { figureAt, type Row, rowsOf } from '../../live/rows.ts';
+import { figureAt, type Row, rowAt, rowsOf } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
-import { Segmented } from '../../ui/segmented.tsx';
+import { useStore } from '../../state/store.ts';
+import { InlineSelect } from '../../ui/inline-select.tsx';
 import { addressOfPeriod, comparisons, holdMoment, useSelection } from './address.ts';
-import { Lanes, Scrubber } from './lanes.tsx';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
@@ -36,15 +42,14 @@ export function PeriodCharts(props: {
     (): Inquiry => ({
       bundle,
       earlierByMs: bundle === null ? comparison.earlierByMs : 0,
-      proof: proof.length > 0 && (
-        <div className="mb-1.5 border-b border-line" data-testid="evidence-chart">
-          <EvidenceCharts specs={proof} history={history} />
-        </div>
-      ),
-      lanes: (
+      happenings,
+      proof: (
         <>
-          <Lanes happenings={happenings} />
-          <Scrubber outline={outline} isLive={bundle === null} />
+          {proof.length > 0 && (
+            <div data-testid="evidence-chart">
+              <EvidenceCharts specs={proof} history={history} />
+            </div>
+          )}
           <Choices outline={outline} bundle={bundle} />
         </>
       ),
@@ -57,14 +62,20 @@ export function PeriodCharts(props: {
     <div id="period-charts">
       <InquiryContext value={inquiry}>
         {host === undefined ? (
-          <MemberCharts
+          <ClusterCharts
             clusterId={clusterId}
             name={name}
-            identity={JSON.stringify(members)}
+            members={members}
             only={hostId === clusterId ? 'all' : 'lanes'}
           />
         ) : (
-          <ChartsOfHost clusterId={clusterId} name={host.hostName} charted={JSON.stringify(chartedOf(host, outline))} />
+          <ChartsOfHost
+            clusterId={clusterId}
+            name={host.hostName}
+            hostId={host.hostId}
+            members={members}
+            disks={JSON.stringify(host.mountPoints)}
+          />
         )}
       </InquiryContext>
     </div>
@@ -94,8 +105,16 @@ function EvidenceCharts({
   );
 }
 
-function chartedOf({ hostId, mountPoints }: Outline['members'][number], { members }: Outline): Charted {
-  return { hostId, mountPoints, nodes: members.filter((member) => member.hostId === hostId) };
+function LogLink({ clusterId, members }: Omit<Outline, 'name'>) {
+  const row = rowAt(useShownRecording().rows, useStore(pointedAt));
+  const linkTo = useLinkAtTime();
+  const slot = Math.max(0, ...members.map(({ nodeId }) => figureAt(row, `${nodeId}/decidedUpTo`) ?? 0));
+  if (slot === 0) return null;
+  return (
+    <a className="text-accent underline" href={linkTo({ screen: 'cluster', clusterId, tab: 'log', slot })}>
+      Paxos log at this time
+    </a>
+  );
 }
 
 /** Whose charts are shown, and the period that they are compared with. */
@@ -104,14 +123,14 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
   const linkTo = useLinkAtTime();
   const host = members.find((member) => member.hostId === hostId);
   const subjects = new Map([
-    ['', 'Evidence only'],
-    [clusterId, name],
-    ...members.map((member) => [member.hostId, member.hostName] as const),
+    ['', 'Charts of the evidence'],
+    [clusterId, `Charts of ${name}`],
+    ...members.map((member) => [member.hostId, `Charts of ${member.hostName}`] as const),
   ]);
   const own = host ? ({ screen: 'host', hostId: host.hostId } as const) : ({ screen: 'cluster', clusterId } as const);
   return (
-    <div className="flex px-3.5 py-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim *:flex-wrap">
-      <Segmented
+    <div className="flex px-4 py-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
+      <InlineSelect
         label="Charts of"
         value={hostId ?? ''}
         options={Array.from(subjects, ([value, label]) => ({ value, label }))}
@@ -122,13 +141,14 @@ function Choices({ outline: { clusterId, name, members }, bundle }: { outline: O
           <a className="text-accent underline" href={linkTo({ ...own, tab: 'overview' })}>
             Go to {host?.hostName ?? name}
           </a>
+          <LogLink clusterId={clusterId} members={members} />
           {choice.kind === 'fixed' && explained !== null && distanceMs(choice, explained) > 0 && (
             <a className="text-accent underline" href={addressOfPeriod(choice)}>
               Explain the shown period
             </a>
           )}
-          <span className="ml-auto">Compare with (dashed lines)</span>
-          <Segmented
+          <span className="ml-auto">Compare with</span>
+          <InlineSelect
             label="Compare with"
             value={comparison.value}
             options={comparisons}

@@ -54,8 +54,12 @@ it('finds a former node by a reused name only in its own time', () => {
   const node = { kind: 'node', name: 'node-3' };
   const reused = {
     metrics: [{ kind: 'node', metric: 'keys', unit: 'count', help: '' }],
-    subjects: [{ ...node, subject: 'n-old', leftAtUnixMs: 50 }, { ...node, subject: 'n-new' }],
+    subjects: [
+      { ...node, subject: 'n-old', leftAtUnixMs: 50 },
+      { ...node, subject: 'n-new' },
+    ],
   };
-  const since = (fromUnixMs: number) => keysOf(catalogueIn(reused, { fromUnixMs, toUnixMs: 99 }), ['node-3'], null).keys;
+  const since = (fromUnixMs: number) =>
+    keysOf(catalogueIn(reused, { fromUnixMs, toUnixMs: 99 }), ['node-3'], null).keys;
   expect([since(10), since(60)]).toEqual([['n-old/keys', 'n-new/keys'], ['n-new/keys']]);
 });

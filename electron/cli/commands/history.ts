@@ -1,7 +1,13 @@
 /** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
 import { formatBytes, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { type HistoryBatch, type HistoryCatalogue, type HistoryQuestion, type HistoryStatus, isPresentIn } from '../../contract/history.ts';
+import {
+  type HistoryBatch,
+  type HistoryCatalogue,
+  type HistoryQuestion,
+  type HistoryStatus,
+  isPresentIn,
+} from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';
@@ -128,7 +134,9 @@ export function catalogueIn({ subjects, metrics }: HistoryCatalogue, period: Per
   const taken = new Set(subjects.filter((one) => isPresentIn(one, period)).map(({ name }) => name));
   return {
     metrics,
-    subjects: subjects.map((one) => (isPresentIn(one, period) || !taken.has(one.name) ? one : { ...one, name: one.subject })),
+    subjects: subjects.map((one) =>
+      isPresentIn(one, period) || !taken.has(one.name) ? one : { ...one, name: one.subject },
+    ),
   };
 }
 

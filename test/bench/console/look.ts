@@ -34,6 +34,7 @@ export interface Screens {
 }
 
 const SETTLING_MS = 2000;
+const KEY_EVERY_MS = 5000;
 
 /** `url`: the console's address, good for one opening. */
 export async function openFleet(browser: Browser, url: string): Promise<FirstScreen> {
@@ -68,6 +69,10 @@ export async function watchScreens(
 }
 
 async function longFramesIn(page: Page, milliseconds: number): Promise<LongFrame[]> {
-  await page.waitForTimeout(milliseconds);
+  // A window that nobody uses is updated less often.
+  for (let leftMs = milliseconds; leftMs > 0; leftMs -= KEY_EVERY_MS) {
+    await page.keyboard.press('Shift');
+    await page.waitForTimeout(Math.min(leftMs, KEY_EVERY_MS));
+  }
   return await page.evaluate('synodBench.longFrames.splice(0)');
 }

@@ -11,7 +11,7 @@ const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));
 const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
-const moving = ['Host CPU', 'Log progress', 'Disk sync'];
+const moving = ['Host CPU', 'Log progress', 'Sync latency'];
 
 describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
@@ -75,8 +75,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
       await dialog.getByRole('button', { name: /^host-2/ }).click();
       await expect.poll(curves, PATIENCE).toBe(count);
     }
-    await dialog.locator('[aria-haspopup=menu]').click();
-    await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: 'Save as PNG' }).click()]);
+    await Promise.all([page.waitForEvent('download'), dialog.getByRole('button', { name: 'Save as PNG' }).click()]);
     await dialog.getByRole('button', { name: 'Close' }).click();
     await dialog.waitFor({ state: 'detached' });
   });
@@ -123,6 +122,22 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     })`);
     await devTools.send('Emulation.setCPUThrottlingRate', { rate: 1 });
     for (const titles of changes as string[][]) expect(titles).toEqual(expect.arrayContaining(moving));
+  });
+
+  it('change nothing while the window is hidden, and continue when it is shown', async () => {
+    // Playwright keeps its pages visible.
+    const setHidden = (value: boolean) =>
+      page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'))`);
+    const changes = () =>
+      page.evaluate(`new Promise((resolve) => {
+        new MutationObserver(() => resolve(true)).observe(document.body, { attributes: true, characterData: true, childList: true, subtree: true });
+        setTimeout(() => resolve(false), 6000);
+      })`);
+    await setHidden(true);
+    await expect.poll(changes, PATIENCE).toBe(false);
+    await setHidden(false);
+    expect(await changes()).toBe(true);
   });
 
   it('cause no error, no refusal of the security policy, and axe finds nothing', async () => {

@@ -188,10 +188,7 @@ describe.skipIf(!runs)('the console', () => {
       const shown = new URLSearchParams(page.url().split('?')[1]);
       return Date.parse(shown.get('to') ?? '') - Date.parse(shown.get('from') ?? '');
     };
-    const take = async (what: string) => {
-      await page.getByRole('button', { name: 'Export Requests' }).click();
-      await page.getByRole('menuitem', { name: what }).click();
-    };
+    const take = (name: string) => page.getByRole('button', { name }).click();
     const saved = async (what: string) => {
       const [download] = await Promise.all([page.waitForEvent('download'), take(what)]);
       return { name: download.suggestedFilename(), content: readFileSync(await download.path()) };
@@ -212,12 +209,13 @@ describe.skipIf(!runs)('the console', () => {
     await expect.poll(axisMs).toBe(closerMs);
     await page.keyboard.press('Escape');
 
+    await take('Enlarge Requests');
     await take('Show as a table…');
     const rows = at('chart-table').locator('tbody tr');
     await rows.first().waitFor(PATIENCE);
     const count = await rows.count();
     await page.keyboard.press('Escape');
-    await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
+    await expect.poll(() => at('chart-table').count()).toBe(0);
     const figures = await saved('Save as CSV');
     expect(figures.name).toMatch(/^demo-requests-.*Z\.csv$/);
     const [head, ...lines] = figures.content.toString().trimEnd().split('\r\n');
@@ -227,6 +225,8 @@ describe.skipIf(!runs)('the console', () => {
     const picture = await saved('Save as PNG');
     expect(picture.content.subarray(1, 4).toString()).toBe('PNG');
     expect([16, 20].map((offset) => picture.content.readUInt32BE(offset))).toEqual([2400, 800]);
+    await page.keyboard.press('Escape');
+    await expect.poll(() => at('charts-resume').count(), PATIENCE).toBe(1);
     await at('charts-resume').click();
     await at('charts-pause').waitFor(PATIENCE);
   }, 60_000);
@@ -247,9 +247,10 @@ describe.skipIf(!runs)('the console', () => {
     await tab('Fleet').first().click();
     await at('host-row-host-1').getByRole('link', { name: 'host-1' }).click();
     await shown(at('host-answer'), /Healthy|Needs attention|Critical/);
-    await shown(at('findings'), /memory errors\s+\S/);
+    await console.page.getByRole('button', { name: 'Not checked' }).click();
+    await shown(at('not-checked'), /memory errors\s+\S/);
     await shown(at('disks'), /nodes' data/);
-    await shown(at('host-nodes'), /node-1\s+of demo/);
+    await shown(console.page.getByLabel('Metrics', { exact: true }), /node-1\s+of demo/);
     await tab('Setup').click();
     await console.page.getByRole('button', { name: 'Check this host' }).click();
     await console.page.getByRole('list', { name: 'Check' }).waitFor(PATIENCE);

@@ -65,7 +65,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const chart = page.getByRole('figure', { name: /^Host CPU/ }).last();
     // The cause moves the charts when it arrives.
     await page.getByTestId('cause-sentence').waitFor(PATIENCE);
-    await page.getByLabel('Charts of').getByRole('button', { name: cluster.name, exact: true }).click();
+    await page.getByLabel('Charts of').selectOption(`Charts of ${cluster.name}`);
     const lines = chart.locator('path.recharts-curve');
     await expect.poll(() => chart.scrollIntoViewIfNeeded().then(() => lines.count()), PATIENCE).toBe(3);
     return Promise.all((await lines.all()).map(async (line) => (await line.getAttribute('d')) ?? ''));
@@ -170,7 +170,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await link('Explain the shown period').waitFor();
     expect(await screen.at('incident-title').innerText()).toBe(title);
     expect(await effect.innerText()).toContain(began);
-    expect(await page.getByRole('figure', { name: /^(Lag|Errors|Memory|Node memory)/ }).count()).toBe(0);
+    expect(await page.getByRole('figure', { name: /^(Lag|Errors|Host memory|Node memory)/ }).count()).toBe(0);
     // The chart that proves the cause needs no click.
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
     const named = async () => {
@@ -183,7 +183,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
     // The period may still change with the cause, so both are read at once.
     const afterBeginMs = async () => {
-      await page.getByLabel('Scrubber').press('Home');
+      for (const key of ['Home', 'Enter']) await page.getByLabel('Time selected in all charts').press(key);
       return Date.parse(setting('at') ?? '') - Date.parse(setting('from') ?? '');
     };
     await expect.poll(afterBeginMs, PATIENCE).toBe(0);
@@ -195,9 +195,9 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.getByLabel('Note', { exact: true }).fill(NOTE);
     await screen.button('Add note').click();
     await screen.shown(page.getByLabel('List of events'), new RegExp(NOTE));
-    await screen.button('Hour before').click();
+    await page.getByLabel('Compare with').selectOption('Hour before');
     await screen.shown(screen.at('charts'), /was unknown/);
-    await screen.button(/^host-2$/).click();
+    await page.getByLabel('Charts of').selectOption('Charts of host-2');
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
     for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);

@@ -302,12 +302,13 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await page.setViewportSize({ width: 1280, height: 900 });
   });
 
-  it('fits the overview of five nodes and its three charts into 1280 x 800, and previews a partition from there', async () => {
+  it('gives the six charts of the overview room at 1280 x 800, and previews a partition from there', async () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.goto(`${engine.url}/${cluster}/overview`);
     await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
-    await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(3);
-    expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
+    await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(6);
+    for (const plot of await page.getByTestId('plot').all())
+      expect((await plot.boundingBox())?.height).toBeGreaterThanOrEqual(120);
     await page.getByRole('button', { name: 'More actions for orders-eu' }).click();
     await page.getByRole('menuitem', { name: 'Isolate node-4' }).click();
     await shown(page.getByRole('dialog'), /Isolate node-4/);

@@ -48,6 +48,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
   it('with a failing drive: what has changed of it and what that means', async () => {
     await openHost('host-2');
     await shown('host-answer', /Critical/);
+    await opened.page.getByRole('button', { name: 'Busiest programs' }).click();
     await shown('busiest-programs', /93 %\s+zstd nightly-backup\.service/);
     await link('Hardware').click();
     await shown('storage-chain', /md0\s+being rebuilt, 37 % done.*sdb\s+missing.*VBG2J77A/s);
@@ -79,14 +80,15 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await openHost('host-5');
     await shown('host-answer', /Unknown/);
     await shown('host-why', /been unreachable for .*did not respond within 5 s.*Last response at/);
-    await shown('findings', /does not respond, so it cannot be checked/);
+    expect(await at('findings').count()).toBe(0);
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
   it('say what they cannot tell, and why', async () => {
     await openHost('host-1');
     await shown('host-answer', /Healthy/);
-    await shown('findings', /drives\s+smartctl is not installed/);
+    await opened.page.getByRole('button', { name: 'Not checked' }).click();
+    await shown('not-checked', /drives\s+smartctl is not installed/);
     await link('Setup').click();
     expect(await axeFinds(opened.page)).toEqual([]);
     expect(opened.complaints).toEqual([]);

@@ -2,15 +2,11 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
-  type ClientsSample,
   clientKey,
   clientName,
-  failuresIn,
   isConsole,
-  RECENT_CALLS_MS,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type ClientTable,
   firstOf,
@@ -22,32 +18,42 @@ import {
 } from '../../../../electron/contract/client-tables.ts';
 import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { Period } from '../../../../electron/contract/period.ts';
 import { type Columns } from '../../../../electron/contract/tables.ts';
-import { choiceSettings, parseChoice, usualChoice } from '../../../live/period-choice.ts';
-import { goToQuery, useRouteQuery } from '../../../route/router.ts';
+import { parseChoice } from '../../../live/period-choice.ts';
+import { useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
 import { engineTime } from '../../../state/clock.ts';
-import { useEngineReached } from '../../../state/connection.ts';
+import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
+import { InlineSelect } from '../../../ui/inline-select.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount, formatDate, formatMs } from '../../../words/format.ts';
+import { formatClock, formatCount } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { askLimit } from '../../../actions/requests.ts';
 import { ActiveLimits } from './active-limits.tsx';
 
 const ROWS = 10;
-const REQUEST_ROWS = 5;
 const AGAIN_MS = 3000;
+
+const views = [
+  { value: 'clients', label: 'Requests' },
+  { value: 'holdings', label: 'Resources' },
+  { value: 'methods', label: 'Methods' },
+  { value: 'prefixes', label: 'Prefixes' },
+  { value: 'slowest', label: 'Slowest' },
+  { value: 'largest', label: 'Largest' },
+  { value: 'sizes', label: 'Stored size' },
+] as const;
+type View = (typeof views)[number]['value'];
 
 export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
+  const [view, setView] = useState<View>('clients');
   const [by, setBy] = useState<Ranking>('calls');
   const [chosen, setChosen] = useState('');
   const node = cluster.nodes.find(({ nodeId }) => nodeId === chosen);
@@ -57,32 +63,42 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const nodeOptions = cluster.nodes.map(({ nodeId, name }) => ({ value: nodeId, label: name }));
   return (
     <>
-      <ClientFigures cluster={node ? { ...cluster, nodes: [node] } : cluster} />
-      <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
-        <PeriodLine period={period} />
-        <Segmented
-          label="Requests to"
-          value={node?.nodeId ?? ''}
-          options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
-          onChange={setChosen}
-        />
-        <Segmented
-          label="Sort by"
-          value={by}
-          options={rankingNames.map((value) => ({ value, label: `Most ${value === 'calls' ? 'requests' : value}` }))}
-          onChange={setBy}
-        />
-      </div>
       <ActiveLimits cluster={cluster} />
+      <div className="flex flex-wrap items-center gap-2">
+        <Segmented label="List" value={view} options={views} onChange={setView} />
+        {view !== 'sizes' && (
+          <span className="ml-auto flex gap-2">
+            <InlineSelect
+              label="Requests to"
+              value={node?.nodeId ?? ''}
+              options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
+              onChange={setChosen}
+            />
+            <InlineSelect
+              label="Sort by"
+              value={by}
+              options={rankingNames.map((value) => ({
+                value,
+                label: `Most ${value === 'calls' ? 'requests' : value}`,
+              }))}
+              onChange={setBy}
+            />
+          </span>
+        )}
+      </div>
       <FailureNote failure={failure} />
       {report?.notKnown.map((text) => (
         <p key={text} className="rounded-md bg-warnwash px-3.5 py-1.5 text-warn">
           {text}
         </p>
       ))}
-      <div className="grid gap-3.5 min-[1220px]:grid-cols-2">
-        <Lists report={report && firstOf(report, { by, count: ROWS })} clusterId={clusterId} />
-      </div>
+      {view === 'sizes' ? (
+        <Sizes clusterId={clusterId} />
+      ) : report ? (
+        <List report={firstOf(report, { by, count: ROWS })} isLive={!period} {...{ view, clusterId }} />
+      ) : (
+        !failure && <Busy className="surface h-28 justify-center">Loading…</Busy>
+      )}
       <LazyCharts cluster={cluster} only="clients" />
     </>
   );
@@ -96,44 +112,36 @@ function useTraffic(question: TrafficQuestion) {
   return { report: error === null ? data : null, failure: error };
 }
 
-function PeriodLine({ period }: { period: Period | undefined }) {
-  if (period === undefined)
-    return <p className="mr-auto">Showing the last minute. Drag over a chart to select another period.</p>;
-  const { fromUnixMs, toUnixMs } = period;
+function List(props: { report: TrafficReport; view: Exclude<View, 'sizes'>; isLive: boolean; clusterId: string }) {
+  const { report, view, isLive, clusterId } = props;
+  const table = trafficTables(report, (at) => formatClock(at))[view];
+  const isKnown = view === 'holdings' ? report.holdings !== undefined : report.countedBy.length > 0;
+  const period = (
+    <span title="Each node keeps only the three busiest entries per table for every five seconds.">
+      {formatClock(report.fromUnixMs)} to {formatClock(report.toUnixMs)}; totals may be too low
+    </span>
+  );
   return (
-    <p className="mr-auto">
-      {formatDate(fromUnixMs)} {formatClock(fromUnixMs)} to {formatClock(toUnixMs)}: totals may be too low, because each
-      node keeps only the three busiest entries per table for every five seconds.{' '}
-      <Button look="ghost" size="sm" onClick={() => goToQuery(choiceSettings(usualChoice))}>
-        Show the last minute
-      </Button>
-    </p>
+    <ListCard
+      table={view === 'clients' ? withRates(table, report) : table}
+      empty={isKnown ? 'None.' : 'Unknown.'}
+      aside={isLive ? 'last minute' : period}
+      clusterId={clusterId}
+    />
   );
 }
 
-const nothing = { fromUnixMs: 0, toUnixMs: 0, clients: [], methods: [], prefixes: [], slowest: [], largest: [] };
-
-function Lists({ report, clusterId }: { report: TrafficReport | null; clusterId: string }) {
-  const tables = trafficTables(report ?? { ...nothing, countedBy: [], notKnown: [] }, (at) => formatClock(at));
-  const empty = report?.countedBy.length ? 'No requests.' : 'Unknown.';
-  const wide = 'max-[1700px]:col-span-full';
-  const few = (table: ClientTable) => ({ ...table, rows: table.rows.slice(0, REQUEST_ROWS) });
-  return (
-    <>
-      <ListCard table={tables.clients} empty={empty} className={wide} clusterId={clusterId} />
-      <ListCard
-        table={tables.holdings}
-        empty={report?.holdings ? 'No client has a connection, watch or lease.' : 'Unknown.'}
-        className={wide}
-        clusterId={clusterId}
-      />
-      <ListCard table={tables.methods} empty={empty} className="col-span-full" />
-      <ListCard table={tables.prefixes} empty={empty} />
-      <Sizes clusterId={clusterId} />
-      <ListCard table={few(tables.slowest)} empty={empty} className={wide} />
-      <ListCard table={few(tables.largest)} empty={empty} className={wide} />
-    </>
+/** Adds the requests per second, in which a limit is set. */
+function withRates(table: ClientTable, { clients, fromUnixMs, toUnixMs }: TrafficReport): ClientTable {
+  const column = table.headers.indexOf('requests') + 1;
+  const rates = clients.map((client) =>
+    formatCount(Math.ceil((totalOf(client.calls) * 1000) / Math.max(1000, toUnixMs - fromUnixMs))),
   );
+  return {
+    ...table,
+    headers: table.headers.toSpliced(column, 0, 'per second'),
+    rows: table.rows.map((row, at) => row.toSpliced(column, 0, rates[at] ?? '')),
+  };
 }
 
 /** A node goes through all its keys for this, so it is not repeated by itself. */
@@ -171,58 +179,9 @@ function Sizes({ clusterId }: { clusterId: string }) {
   );
 }
 
-/** What the client ports of the cluster's nodes do now. */
-function ClientFigures({ cluster }: { cluster: ClusterView }) {
-  const counting = cluster.nodes.flatMap(({ sample }) => sample?.clients ?? []);
-  const sum = (figure: (clients: ClientsSample) => number) =>
-    counting.length === 0 ? null : formatCount(counting.reduce((total, one) => total + figure(one), 0));
-  return (
-    <KeyFigureRow isCurrent={useEngineReached()}>
-      <RequestFigures cluster={cluster} />
-      <KeyFigure term="Refused handshakes" note={`in ${formatDuration(RECENT_CALLS_MS)}`}>
-        {sum(({ recent }) => totalOf(recent.refusedHandshakes))}
-      </KeyFigure>
-      <KeyFigure term="Connections">{sum(({ connections }) => connections)}</KeyFigure>
-      <KeyFigure term="Watchers">{sum(({ watchers }) => watchers)}</KeyFigure>
-    </KeyFigureRow>
-  );
-}
-
-export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?: string }) {
-  const { nodes, health, clients } = cluster;
-  const counting = nodes.flatMap(({ sample }) => sample?.clients ?? []);
-  const recently = (count: (recent: ClientsSample['recent']) => number) =>
-    counting.reduce((sum, { recent }) => sum + count(recent), 0);
-  const perSecond = (count: number) => formatCount(Math.ceil((count * 1000) / RECENT_CALLS_MS));
-  const failed = recently(({ calls }) => failuresIn(calls));
-  // Clients that cannot connect make no requests. An aborted handshake alone is no finding.
-  const isShutOut = (clients?.findings.length ?? 0) > 0;
-  const errors = failed > 0 ? `${perSecond(failed)} failed` : isShutOut ? 'clients failing' : null;
-  const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
-  const isKnown = counting.length > 0;
-  return (
-    <>
-      <KeyFigure
-        term={
-          isKnown && counting.length < nodes.length
-            ? `Requests at ${counting.length} of ${nodes.length} nodes`
-            : 'Requests'
-        }
-        href={href}
-        note={`/s · ${errors ?? 'no errors'}`}
-        tone={errors !== null && (health.level === 'bad' || health.level === 'warn') ? health.level : undefined}
-      >
-        {isKnown ? perSecond(recently(({ calls }) => totalOf(calls))) : null}
-      </KeyFigure>
-      <KeyFigure term="Latency, p99" href={href} note={p99s.length === 0 ? '' : 'ms'}>
-        {p99s.length > 0 ? formatMs(Math.max(...p99s)) : isKnown ? '–' : null}
-      </KeyFigure>
-    </>
-  );
-}
-
 const figures = [
   'requests',
+  'per second',
   'received',
   'sent',
   'took',
@@ -244,16 +203,10 @@ const classes = {
 };
 
 /** `empty` is shown in place of a table without rows. With `clusterId`, each client has a button to limit it. */
-function ListCard(props: {
-  table: ClientTable;
-  empty: string;
-  aside?: ReactNode;
-  className?: string;
-  clusterId?: string;
-}) {
+function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; clusterId?: string }) {
   const { title, rows } = props.table;
   return (
-    <Card title={title} aside={props.aside} className={props.className ?? ''}>
+    <Card title={title} aside={props.aside}>
       {rows.length === 0 ? (
         <p className="py-1 text-faint">{props.empty}</p>
       ) : (
@@ -262,7 +215,7 @@ function ListCard(props: {
             className="whitespace-nowrap"
             rows={[...rows.keys()]}
             columns={columnsOf(props.table)}
-            {...(props.clusterId && limitButtons(props.table, props.clusterId))}
+            {...(props.clusterId && props.table.clients && limitButtons(props.table, props.clusterId))}
             {...{ classes, figures }}
           />
         </ScrollRegion>

@@ -3,6 +3,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { OperationProgress, useWatching } from '../../../actions/operation-progress.tsx';
+import { Picture } from '../../../charts/drill-picture.tsx';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { engineTime, useSecond } from '../../../state/clock.ts';
@@ -10,7 +11,7 @@ import { Button } from '../../../ui/button.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { Expectations, Picture, Verdict } from './parts.tsx';
+import { Expectations, Verdict } from './parts.tsx';
 
 /** Older figures are shown as the last known ones. */
 const CURRENT_MS = 3000;

@@ -1,10 +1,5 @@
 /** Components shared by the views of running, finished and simulated drills. */
-import {
-  type DrillOutcome,
-  type DrillPicture,
-  type DrillVerdict,
-  type Expectation,
-} from '../../../../electron/contract/drills.ts';
+import { type DrillOutcome, type DrillVerdict, type Expectation } from '../../../../electron/contract/drills.ts';
 import { expectationColumns, stepColumns } from '../../../../electron/contract/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Table } from '../../../ui/table.tsx';
@@ -42,19 +37,5 @@ export function Expectations({ expectations }: { expectations: readonly Expectat
 export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {
   return (
     <Table className="text-xs text-balance" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />
-  );
-}
-
-/** The engine draws it, so the console and the saved report show the same picture. */
-export function Picture({ title, svg }: DrillPicture) {
-  return (
-    <figure>
-      <figcaption className="mb-1 text-xs text-dim">{title}</figcaption>
-      <img
-        alt={`Chart: ${title}`}
-        src={`data:image/svg+xml,${encodeURIComponent(svg)}`}
-        className="w-full max-w-[1040px]"
-      />
-    </figure>
   );
 }

@@ -1,13 +1,14 @@
 /** The report of one run. It can be saved as a page or as JSON. */
 import { useQuery } from '@tanstack/react-query';
 import type { DrillPage, DrillReport } from '../../../../electron/contract/drills.ts';
+import { Picture } from '../../../charts/drill-picture.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { Expectations, Picture, Steps, TextTable, Verdict } from './parts.tsx';
+import { Expectations, Steps, TextTable, Verdict } from './parts.tsx';
 
 export function ReportDialog(props: {
   operationId: string;

@@ -1,14 +1,22 @@
 import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
 import { useEvents } from '../../../live/events.ts';
-import { Card } from '../../../ui/card.tsx';
 import { EventIcon } from '../../../ui/event-icon.tsx';
+import { Fold } from '../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatClock } from '../../../words/format.ts';
 
 export function Events({ clusterId }: { clusterId: string }) {
+  return (
+    <Fold title="Latest events">
+      <EventList clusterId={clusterId} />
+    </Fold>
+  );
+}
+
+function EventList({ clusterId }: { clusterId: string }) {
   const events = useEvents(clusterId, 60);
   return (
-    <Card title="Events" aside="newest first" testId="events">
+    <div className="surface px-3.5 py-2" data-testid="events">
       {events.length === 0 ? (
         <p className="text-dim">No events yet.</p>
       ) : (
@@ -20,7 +28,7 @@ export function Events({ clusterId }: { clusterId: string }) {
           </ol>
         </ScrollRegion>
       )}
-    </Card>
+    </div>
   );
 }
 

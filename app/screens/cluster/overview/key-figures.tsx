@@ -1,4 +1,4 @@
-/** The five figures of a cluster. Each answers another question, so no two can contradict each other. */
+/** What neither the header nor the charts show. */
 import { describeTimeLeft } from '../../../../cluster-node/shared/contract/common/growth.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
@@ -8,10 +8,7 @@ import { useLinkAtTime } from '../../../route/router.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Ago } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { plural } from '../../../words/format.ts';
-import { hasNoMargin } from '../../../words/margin.ts';
 import { useBackups } from '../backups/use-backups.ts';
-import { RequestFigures } from '../clients/clients-tab.tsx';
 
 interface FigureProps {
   readonly cluster: ClusterView;
@@ -23,23 +20,9 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
   const linkTo = (tab: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
     <KeyFigureRow isCurrent={useEngineReached()}>
-      <Tolerance cluster={cluster} href={linkTo('nodes')} />
-      <RequestFigures cluster={cluster} href={linkTo('clients')} />
       <Quota cluster={cluster} href={linkTo('settings')} />
       <LastBackup cluster={cluster} href={linkTo('backups')} />
     </KeyFigureRow>
-  );
-}
-
-function Tolerance({ cluster: { quorum }, href }: FigureProps) {
-  const { tolerates, working, voters, size } = quorum;
-  const isLost = (tolerates ?? 0) < 0;
-  const tone = isLost ? 'bad' : hasNoMargin(quorum) ? 'warn' : undefined;
-  const note = isLost ? `needs ${size} of ${voters}` : `· ${working} of ${voters} working`;
-  return (
-    <KeyFigure term="Fault tolerance" {...{ href, tone, note }}>
-      {tolerates === null ? null : isLost ? 'no quorum' : plural(tolerates, 'node')}
-    </KeyFigure>
   );
 }
 
@@ -82,7 +65,8 @@ function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: Figure
   const isUnknown = last === undefined && (backups === undefined || (isOn && lastAtUnixMs === undefined));
   const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still available';
   const usual = last === undefined ? none : last.isKnownOnly ? 'may be stale' : '';
-  const note = trouble ? (trouble.condition === 'backupFailed' ? 'failing' : 'overdue') : usual;
+  const problem = trouble?.condition === 'backupFailed' ? 'failing' : 'overdue';
+  const note = scheduled?.loss?.cause === 'ownDisk' ? 'not off-host' : trouble ? problem : usual;
   return (
     <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
       {isUnknown ? null : last === undefined ? 'none' : <Ago at={last.createdAtUnixMs} />}

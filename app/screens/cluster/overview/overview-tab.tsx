@@ -1,8 +1,8 @@
-/** A cluster at a glance. With five nodes it fits a window of 1280 x 800; the charts take the height that is left. */
+/** A cluster at a glance: is it all right, and was it? */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { useEngineReached } from '../../../state/connection.ts';
-import { useSoon } from '../../../ui/use-soon.ts';
+import { ConnectCard } from '../access/connect-card.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { linkViews } from '../topology/links.ts';
 import { TopologyCard } from '../topology/topology-card.tsx';
@@ -12,25 +12,21 @@ import { Tips } from './tips.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
-  // The lower part is rendered later, so that no single frame renders everything.
-  const isWhole = useSoon(true, false);
   const links = linkViews(cluster, cluster.faults.filter(isHolding), useEngineReached());
   const isSlowed = cluster.faults.some((fault) => isHolding(fault) && (fault.impairs?.links.length ?? 0) > 0);
   const hasBadLink = isSlowed || links.some(({ state }) => state === 'cut' || state === 'down');
+  const isUnused = cluster.health.level === 'ok' && cluster.nodes.every(({ sample }) => sample?.keys === 0);
   return (
-    <div className="-my-1.5 flex min-h-[calc(100cqh-var(--status-height)-20px)] flex-col gap-2.5">
+    <div className="-my-1.5 flex flex-col gap-2.5">
       <TrialSteps cluster={cluster} />
+      {isUnused && <ConnectCard cluster={cluster} />}
       <Tips cluster={cluster} />
-      <KeyFigures cluster={cluster} />
-      <NodeSummary cluster={cluster} />
-      {isWhole && (
-        <div className="flex flex-1 gap-2.5 max-[1199px]:flex-col-reverse">
-          <div className="grid min-w-0 flex-1 grid-cols-1">
-            <LazyCharts cluster={cluster} only="overview" />
-          </div>
-          {hasBadLink && <TopologyCard cluster={cluster} className="min-[1200px]:w-[27%]" />}
-        </div>
-      )}
+      <LazyCharts cluster={cluster} only="overview" />
+      <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
+        <NodeSummary cluster={cluster} />
+        <KeyFigures cluster={cluster} />
+      </div>
+      {hasBadLink && <TopologyCard cluster={cluster} />}
     </div>
   );
 }

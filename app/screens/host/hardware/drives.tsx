@@ -101,7 +101,7 @@ function DriveView({ drive }: { drive: DriveHealth }) {
             <b className="font-semibold">{device}</b>
             {type.includes(',') && <span className="font-mono text-xs text-dim">{type}</span>}
             <span>{model}</span>
-            {serial !== null && <span className="font-mono text-2xs text-faint">{serial}</span>}
+            {serial !== null && <span className="font-mono text-xs text-faint">{serial}</span>}
           </p>
           {drive.unknown !== null ? (
             <p className="text-dim">

@@ -41,14 +41,11 @@ function diskColumns(seen: Seen, details: HostHealth | null): Columns<Disk, Reac
   return {
     disk: (disk) => (
       <>
-        <span className="font-medium">{disk.mountPoint}</span>
-        {disk.holdsData && (
-          <span className="ml-2 rounded border border-line px-1.5 text-2xs text-dim">nodes' data</span>
-        )}
-        {disk.readOnly === true && <span className="ml-2 text-warn">read-only</span>}
-        <span className="block font-mono text-2xs text-faint">
-          {disk.device} · {disk.fileSystem}
+        <span className="font-medium" title={`${disk.device} · ${disk.fileSystem}`}>
+          {disk.mountPoint}
         </span>
+        {disk.holdsData && <span className="ml-2 rounded border border-line px-1.5 text-xs text-dim">nodes' data</span>}
+        {disk.readOnly === true && <span className="ml-2 text-warn">read-only</span>}
       </>
     ),
     used: ({ mountPoint, totalBytes, freeBytes }) => {

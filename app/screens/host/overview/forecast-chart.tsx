@@ -7,7 +7,7 @@ import { formatClock, formatDay } from '../../../words/format.ts';
 import { type Filling, forecastCurve } from './forecast-curve.ts';
 
 const DAY_MS = 86_400_000;
-const tick = { fill: 'var(--color-faint)', fontSize: 11 };
+const tick = { fill: 'var(--color-faint)', fontSize: 12 };
 
 interface Disk {
   readonly hostId: string;

@@ -3,8 +3,9 @@ import type { DrillPicture } from '../../../contract/drills.ts';
 
 export const WIDTH = 960;
 
-export const COLOURS = `:root { color-scheme: light dark; --text: #16202c; --soft: #5a6675; --line: #d5dbe2; --back: #fff; --data: #1769aa; --fault: #d9680f; --bad: #b42318; --good: #18794e }
-@media (prefers-color-scheme: dark) { :root { --text: #e6ebf1; --soft: #9aa7b6; --line: #313b47; --back: #13171d; --data: #63b3ed; --fault: #ff922b; --bad: #ff8a7a; --good: #5cd394 } }`;
+/** The console's palette (app/ui/theme.css). */
+export const COLOURS = `:root { color-scheme: light dark; --text: #171e28; --soft: #5f6a79; --line: #dee2e9; --back: #fff; --data: #4051d3; --fault: #a94e05; --bad: #bf2a2a; --good: #0f7450 }
+@media (prefers-color-scheme: dark) { :root { --text: #e6eaf0; --soft: #8b96a6; --line: #252c36; --back: #13171d; --data: #96a5ff; --fault: #ef9650; --bad: #f37d7d; --good: #43bd90 } }`;
 
 const SHAPES = `text { fill: var(--soft); font: 12px system-ui, sans-serif } text.strong { fill: var(--text) } line { stroke: var(--line) }
 rect { fill: var(--data) } rect.bad { fill: var(--bad) } rect.gap { fill: var(--back) } rect.unknown { fill: var(--soft) } rect.fault { fill: var(--fault) } rect.shade { fill: var(--fault); opacity: .16 }`;

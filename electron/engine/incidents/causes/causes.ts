@@ -10,6 +10,7 @@ import type { LiveContext } from '../../monitoring/live/context.ts';
 import { type RecordingsRequest, readRecordings } from '../../monitoring/recordings/recordings.ts';
 import { FRESH_MS } from '../../monitoring/status/observed-cluster.ts';
 import { verdictOf } from '../../monitoring/status/verdict.ts';
+import { recordsOfPeriod } from '../../monitoring/telemetry/memberships.ts';
 import { endOf } from '../../state/audit/pure/cluster-log.ts';
 import { actsWithin } from './acts.ts';
 import { AFTER_MS, BEFORE_MS } from './facts.ts';
@@ -39,7 +40,9 @@ export async function gatherFacts(
     readRecordings(parts, { ...wider, ...reading }),
     parts.audit.refresh(clusterId),
   ]);
-  const nodes = recorded.map((node) => ({
+  // The search for incidents must not mistake a removed node for an unreachable one.
+  const members = reading.problems ? recorded : recordsOfPeriod(parts, { clusterId, fromUnixMs, toUnixMs }, recorded);
+  const nodes = members.map((node) => ({
     ...node,
     present: presentState(parts, clusterId, node),
     isHostReachable: node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= FRESH_MS,

@@ -147,7 +147,9 @@ export class PostMortems {
           samples.filter(({ atUnixMs }) => contains(near, endingAt(atUnixMs, 0))).length,
         ]),
       ),
-      unreadHostIds: facts.nodes.flatMap(({ problem, hostId }) => (problem === null ? [] : hostId)),
+      unreadHostIds: facts.nodes.flatMap(({ problem, isRemoved, hostId }) =>
+        problem === null || isRemoved ? [] : hostId,
+      ),
     };
     const before = this.#bases.get(incidentId);
     const isWorse = before !== undefined && losesEvidence(before, basis);

@@ -59,9 +59,7 @@ export function* framesOf(
     const seen = [...byNode.values()];
     const frame = new Frame(atUnixMs);
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
-    for (const [hostId, recorded] of new Map(
-      seen.map(({ node, sample }) => [node.hostId, sample]),
-    ))
+    for (const [hostId, recorded] of new Map(seen.map(({ node, sample }) => [node.hostId, sample])))
       frame.put(hostId, readSample(hostSources, 'recorded', recorded));
     // Busy nodes miss a second now and then, and the one that is left may be cut off.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
@@ -120,7 +118,11 @@ function clientRates(sample: RecordedSample) {
 }
 
 function nodeFigures(sample: RecordedSample) {
-  return { ...readSample(nodeSources, 'recorded', sample), ...clientRates(sample), writesPerSecond: writesPerSecond(sample) };
+  return {
+    ...readSample(nodeSources, 'recorded', sample),
+    ...clientRates(sample),
+    writesPerSecond: writesPerSecond(sample),
+  };
 }
 
 /** `isWhole`: every node's record was read. */

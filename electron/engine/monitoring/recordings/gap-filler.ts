@@ -78,7 +78,10 @@ export class GapFiller {
     const [complete, backlog] = [store.getDocument(COMPLETE, clusterId, completeSchema), this.#backlog(clusterId)];
     const gaps = awaited.flatMap(({ nodeId, hostId }) => [
       ...(backlog[nodeId] ?? []),
-      { fromUnixMs: complete?.[nodeId] ?? 0, toUnixMs: this.#watched.get(hostId)?.fromUnixMs ?? Number.MAX_SAFE_INTEGER },
+      {
+        fromUnixMs: complete?.[nodeId] ?? 0,
+        toUnixMs: this.#watched.get(hostId)?.fromUnixMs ?? Number.MAX_SAFE_INTEGER,
+      },
     ]);
     return union(gaps.filter(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs));
   }

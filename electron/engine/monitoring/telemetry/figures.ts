@@ -47,7 +47,11 @@ export function figuresOfSample(
 }
 
 function putNode(frame: Frame, sample: NodeSample, rates: NodeObservation | null): void {
-  frame.put(sample.nodeId, { ...readSample(nodeSources, 'live', sample), ...rates?.clientRates, writesPerSecond: rates?.writesPerSecond });
+  frame.put(sample.nodeId, {
+    ...readSample(nodeSources, 'live', sample),
+    ...rates?.clientRates,
+    writesPerSecond: rates?.writesPerSecond,
+  });
 }
 
 function putHost(

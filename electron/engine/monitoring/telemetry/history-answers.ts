@@ -1,7 +1,13 @@
 /** Answers the contract's calls about history. */
 
 import * as z from 'zod';
-import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus, Membership } from '../../../contract/history.ts';
+import type {
+  HistoryBatch,
+  HistoryCatalogue,
+  HistoryQuestion,
+  HistoryStatus,
+  Membership,
+} from '../../../contract/history.ts';
 import { metricsOf, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
@@ -114,5 +120,7 @@ function describe({ store }: HistoryParts, subject: string, members: readonly Me
   const former = members.findLast(({ nodeId, hostId }) => nodeId === id || hostId === id);
   if (present || !former) return named(present?.name ?? id);
   const { joinedAtUnixMs, leftAtUnixMs } = former;
-  return former.nodeId === id ? { ...named(former.name), joinedAtUnixMs, leftAtUnixMs } : { ...named(former.hostName), leftAtUnixMs };
+  return former.nodeId === id
+    ? { ...named(former.name), joinedAtUnixMs, leftAtUnixMs }
+    : { ...named(former.hostName), leftAtUnixMs };
 }

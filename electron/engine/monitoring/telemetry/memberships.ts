@@ -1,7 +1,9 @@
 /** Remembers which nodes and hosts a cluster had when, so that their history outlasts them. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import type { NodeRecording } from '../../../contract/causes.ts';
 import { type Membership, membershipSchema } from '../../../contract/history.ts';
+import type { ClusterPeriod } from '../../../contract/incidents.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';
 import { OLDEST_SECONDS } from './store/tiers.ts';
 
@@ -60,7 +62,8 @@ function save({ store }: Parts, clusterId: string, memberships: Membership[]): v
 function inTimeline({ store }: Parts, clusterId: string): Membership[] {
   const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
   return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
-    const { subject: name, hostId } = own.find((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};
+    // Its oldest event is its start. Later ones may have a peer as their subject.
+    const { subject: name, hostId } = own.findLast((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};
     if (!nodeId || !name || !hostId) return [];
     const times = own.map(({ atUnixMs }) => atUnixMs);
     return {
@@ -72,5 +75,24 @@ function inTimeline({ store }: Parts, clusterId: string): Membership[] {
       ...(events.length < MAX_SEARCHED_EVENTS && { joinedAtUnixMs: Math.min(...times) }),
       leftAtUnixMs: Math.max(...times),
     };
+  });
+}
+
+/** The records of a period's members: none of a node that joined later, and an unreadable one for each that has left since. */
+export function recordsOfPeriod(
+  parts: Parts,
+  period: ClusterPeriod,
+  records: readonly NodeRecording[],
+): NodeRecording[] {
+  return membershipsOf(parts, period.clusterId).flatMap(({ joinedAtUnixMs = 0, leftAtUnixMs = 0, ...member }) => {
+    const record = records.find((one) => isSame(one, member));
+    if (record)
+      return Math.min(joinedAtUnixMs, record.samples[0]?.atUnixMs ?? Infinity) <= period.toUnixMs || record.problem
+        ? record
+        : [];
+    const wasMember = joinedAtUnixMs <= period.fromUnixMs && leftAtUnixMs > period.toUnixMs;
+    if (!wasMember || records.some(({ memberSlot }) => memberSlot === member.memberSlot)) return [];
+    const problem = 'The node has since been removed from the cluster.';
+    return { ...member, samples: [], events: [], readAtUnixMs: parts.clock(), lastRun: null, problem, isRemoved: true };
   });
 }

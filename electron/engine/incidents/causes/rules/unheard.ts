@@ -41,7 +41,7 @@ export const unheard: Cause = {
  * cause. A host that was lost before the period must not hide a new problem.
  */
 function asLostHost(facts: IndexedFacts, node: NodeFacts, silence: Period): Pick<Found, 'harm' | 'briefs' | 'remark'> {
-  const isCurrent = silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
+  const isCurrent = !node.isRemoved && silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
   if (node.problem === null || node.isHostReachable !== false || !isCurrent || !isMajorityRead(facts)) return {};
   return {
     harm: { text: `Writes through ${node.name} stopped`, weight: weights.oneClient },

@@ -3,7 +3,13 @@
  * values and four for others. NaN: unknown. Memory and the history file use the same rows, so no objects are
  * allocated for single figures.
  */
-import { type MergeRule, mergeRuleOf, metricsOf, type SubjectKind, subjectKinds } from '../../../../contract/metrics.ts';
+import {
+  type MergeRule,
+  mergeRuleOf,
+  metricsOf,
+  type SubjectKind,
+  subjectKinds,
+} from '../../../../contract/metrics.ts';
 
 interface Field {
   readonly name: string;

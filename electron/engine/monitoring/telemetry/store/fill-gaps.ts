@@ -60,9 +60,9 @@ function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, second
       const rollup = new Rollup(layoutOf(kind));
       if (known) rollup.addCombined(known);
       for (const row of rows) {
- if (isKept) rollup.addOutage(row.view, row);
- else rollup.add(row.view, row);
-}
+        if (isKept) rollup.addOutage(row.view, row);
+        else rollup.add(row.view, row);
+      }
       if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
     }
 }

@@ -63,6 +63,27 @@ describe('the history file', () => {
     expect(steps(minutes, 'fsyncP99Ms', 0)).toEqual([0, 24]);
   });
 
+  it('keeps one second without a leader in every tier, also in means', () => {
+    for (let second = 0; second < 65; second++) put(second, { believedLeader: second === 3 ? 0 : 2 });
+    for (const tier of [tens, minutes, tierFor(Infinity)])
+      for (const mean of [false, true]) expect(steps(tier, 'believedLeader', 0, mean)).toEqual([0, 2]);
+  });
+
+  it.each([20, 70])('adds an outage that is read at second %i to a minute that was partly observed', (readAt) => {
+    const key = 'c-aaaaaaaa';
+    const second = (at: number, leader: number) => {
+      const frame = new Frame(T + at * 1000);
+      frame.put(key, { leader });
+      return { atUnixMs: frame.atUnixMs, at: T / 1000 + at, rows: packFrame(frame, () => 1), news: [{ id: 1, key }] };
+    };
+    for (let at = 10; at < 80; at++) {
+      file.append(second(at, 2));
+      if (at === readAt) file.addPast({ seconds: [second(3, 0), second(4, 1)], news: [] });
+    }
+    const question = { from: T / 1000, to: T / 1000, tier: minutes, mean: false, open: () => null };
+    expect([...file.reader.steps([`${key}/leader`], question).values()]).toEqual([Float64Array.of(0, 2)]);
+  });
+
   it('keeps gaps: a silent period and an unknown figure', () => {
     put(0, { fsyncP99Ms: 1 });
     for (let second = 1; second < 10; second++) put(second, { fsyncP99Ms: null });

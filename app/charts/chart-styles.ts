@@ -1,0 +1,55 @@
+/** How a metric is charted. Its title and unit come from the table of metrics. */
+import {
+  FULL_DISK_RATIO,
+  FULL_MEMORY_RATIO,
+  FULL_QUOTA_RATIO,
+  BUSY_CPU_RATIO,
+  NOTICED_COMMIT_MS,
+  SLOW_SYNC_MS,
+} from '../../cluster-node/shared/contract/common/conditions.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
+import { type Metric, type MetricName, metricNamed } from '../../electron/contract/metrics.ts';
+import { formatCompact, formatCount, formatMs } from '../words/format.ts';
+import type { ChartSpec } from './use-chart.ts';
+
+type Style = Omit<ChartSpec, 'lines' | 'title'>;
+
+/** One error in ten seconds must not be shown as 0. */
+const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompact(value));
+
+/** Sizes show their spikes: in a year's chart, the growth of the last week must not be cut off. */
+const units: Record<Metric['unit'], Style> = {
+  count: { unit: 'count', saysUnit: true, format: formatCompact, steps: 'whole', showsSpikes: true },
+  bytes: { unit: 'bytes', saysUnit: true, format: formatBytes, steps: 'binary', showsSpikes: true },
+  perSecond: { unit: 'per second', format: formatRate, showsSpikes: true },
+  bytesPerSecond: { unit: 'bytes per second', format: formatBytes, steps: 'binary' },
+  ms: { unit: 'ms', format: formatMs },
+  ratio: { unit: 'ratio', saysUnit: true, format: formatPercent },
+  celsius: { unit: '°C', format: formatCount },
+  id: { unit: 'id', format: String },
+};
+
+const full = (value: number, word: string) => ({
+  max: 1,
+  limit: { value, text: `${word} at ${formatPercent(value)} or more` },
+});
+const slots = { unit: 'slots', saysUnit: false, format: formatCount, isCounter: true };
+const p99 = { unit: 'ms, p99' };
+
+const refinements: Partial<Record<MetricName, Partial<Style>>> = {
+  decidedUpTo: slots,
+  appliedUpTo: slots,
+  callP99Ms: p99,
+  eventLoopLagMs: p99,
+  commitP99Ms: { ...p99, limit: { value: NOTICED_COMMIT_MS, text: `slow at ${NOTICED_COMMIT_MS} ms or more` } },
+  fsyncP99Ms: { ...p99, limit: { value: SLOW_SYNC_MS, text: `slow if the median reaches ${SLOW_SYNC_MS} ms` } },
+  quotaUsedRatio: full(FULL_QUOTA_RATIO, 'warning'),
+  cpuRatio: full(BUSY_CPU_RATIO, 'busy'),
+  memoryUsedRatio: full(FULL_MEMORY_RATIO, 'warning'),
+  diskUsedRatio: full(FULL_DISK_RATIO, 'warning'),
+};
+
+export function styleOf(metric: MetricName): Omit<ChartSpec, 'lines'> {
+  const { title = metric, unit = 'count' } = metricNamed(metric) ?? {};
+  return { title, ...units[unit], ...refinements[metric] };
+}

@@ -1,0 +1,26 @@
+import { renderToStaticMarkup } from 'react-dom/server';
+import { expect, it } from 'vitest';
+import { AboutContext, RecordingContext } from './chart-context.ts';
+import { GapMarks } from './gap-marks.tsx';
+import { recorded } from './recording-under-test.ts';
+
+it('tells a gap that is being filled from one that is unknown', () => {
+  const gaps = [0, 5000].map((fromUnixMs) => ({ fromUnixMs, toUnixMs: fromUnixMs + 2000 }));
+  const about = {
+    subject: '',
+    clusterId: null,
+    faults: [],
+    marks: [],
+    incidents: [],
+    members: [],
+    loading: gaps.slice(1),
+  };
+  const html = renderToStaticMarkup(
+    <RecordingContext value={recorded({ a: '..1111..' })}>
+      <AboutContext value={about}>
+        <GapMarks gaps={gaps} />
+      </AboutContext>
+    </RecordingContext>,
+  );
+  expect(html).toMatch(/>unknown<.*>loading…</);
+});

@@ -1,0 +1,35 @@
+import { useContext } from 'react';
+import type { Period } from '../../electron/contract/period.ts';
+import { cn } from '../ui/class-names.ts';
+import { AboutContext, RecordingContext, useShownRecording } from './chart-context.ts';
+import { placeOf } from './time-axis.ts';
+
+/** Returns the function that says why a period has no data. */
+export function useGapText(): (gap: Period) => 'loading…' | 'unknown' {
+  const [recording, { loading }] = [useContext(RecordingContext), useContext(AboutContext)];
+  return (gap) =>
+    recording === null || loading.some((one) => one.fromUnixMs <= gap.toUnixMs && one.toUnixMs >= gap.fromUnixMs)
+      ? 'loading…'
+      : 'unknown';
+}
+
+/** Hatches the unknown periods of a plot or lane, and greys those that are loading. */
+export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; hasLabels?: boolean }) {
+  const [axis, gapText] = [useShownRecording(), useGapText()];
+  return gaps.map((gap) => {
+    const isUnknown = gapText(gap) === 'unknown';
+    return (
+      <span
+        key={gap.toUnixMs}
+        data-testid={isUnknown ? 'unknown-period' : 'loading-period'}
+        className={cn(
+          'whole-or-hidden absolute inset-y-0 justify-center text-2xs text-dim',
+          isUnknown ? 'hatched' : 'bg-raise',
+        )}
+        style={placeOf(gap, axis)}
+      >
+        {hasLabels && <span className={cn('px-1', isUnknown && 'bg-panel')}>{gapText(gap)}</span>}
+      </span>
+    );
+  });
+}

@@ -1,0 +1,18 @@
+/** The present and former members of each cluster, and the parts of its history that are still loading. */
+import { useQuery } from '@tanstack/react-query';
+import type { Coverage } from '../../electron/contract/history.ts';
+import { calls } from '../state/calls.ts';
+
+const AGAIN_MS = { loading: 1500, complete: 10_000 };
+
+/** undefined: not known yet. The last answer is kept, so that charts also open while the engine does not respond. */
+export function useCoverage(enabled = true): readonly Coverage[] | undefined {
+  return useQuery(
+    calls.history.coverage.queryOptions({
+      enabled,
+      gcTime: Infinity,
+      refetchInterval: ({ state }) =>
+        AGAIN_MS[state.data?.some(({ loading }) => loading.length > 0) ? 'loading' : 'complete'],
+    }),
+  ).data;
+}
