@@ -38,7 +38,7 @@ function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) =
 
 /** Covers one plot or lane. */
 export function Crosshair({
-  notes = [],
+  notes,
   renderValues,
 }: {
   notes?: readonly Span[];
@@ -85,7 +85,7 @@ export function Crosshair({
         <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${percentAt(at, axis)}%` }} />
       )}
       {at !== null && from === null && isHovered && (
-        <Tooltip at={at} notes={notes}>
+        <Tooltip at={at} notes={notes ?? []}>
           {renderValues?.(at)}
         </Tooltip>
       )}

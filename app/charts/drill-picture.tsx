@@ -35,7 +35,6 @@ export const Picture = memo(function Picture({ title, svg }: DrillPicture) {
     <figure>
       <figcaption className="mb-1 font-semibold">{title}</figcaption>
       <svg
-        role="img"
         aria-label={`Chart: ${title}`}
         viewBox={root.getAttribute('viewBox') ?? ''}
         className="name w-full max-w-[1040px] text-2xs"

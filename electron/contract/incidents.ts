@@ -5,7 +5,7 @@ import { incidentKinds } from '../../cluster-node/shared/contract/common/conditi
 import { auditEntrySchema } from './audit.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
-import { membershipSchema } from './history.ts';
+import { membershipSchema, type Tenure } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
 import { clusterIdSchema, hostIdSchema, nameSchema } from './model.ts';
 import { timelineEventSchema } from './timeline-event.ts';
@@ -156,9 +156,15 @@ export function hasCause({ kind }: Pick<Incident, 'kind'>): boolean {
 }
 
 /** Whether an incident is about this cluster or one of its hosts. */
-export function concerns(incident: Incident, clusterId: string, members: readonly { hostId: string }[]): boolean {
+export function concerns(
+  incident: Incident,
+  clusterId: string,
+  members: readonly (Tenure & { hostId: string })[],
+): boolean {
   if (incident.clusterId !== null) return incident.clusterId === clusterId;
-  return members.some(({ hostId }) => hostId === incident.hostId);
+  return members.some(
+    ({ hostId, leftAtUnixMs = Infinity }) => hostId === incident.hostId && incident.beganAtUnixMs <= leftAtUnixMs,
+  );
 }
 
 export const incidentCalls = {

@@ -4,7 +4,8 @@ import { ChevronLeft, History } from 'lucide-react';
 import { useEffect } from 'react';
 import { type ClusterPeriod, concerns, type Incident } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
-import { fleet, useCluster } from '../../live/fleet.ts';
+import { useCoverage } from '../../live/coverage.ts';
+import { fleet } from '../../live/fleet.ts';
 import { markIncidentsRead, unreadIn, incidents } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { linkToChanges } from '../../route/data-places.ts';
@@ -96,9 +97,9 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
 
 /** Without a cluster, it lists the incidents of all clusters and hosts. */
 function Table({ clusterId }: { clusterId: string | undefined }) {
-  const { nodes = [] } = useCluster(clusterId ?? '') ?? {};
+  const members = useCoverage()?.find((one) => one.clusterId === clusterId)?.members ?? [];
   const all = useStore(incidents);
-  const listed = all.filter((one) => clusterId === undefined || concerns(one, clusterId, nodes));
+  const listed = all.filter((one) => clusterId === undefined || concerns(one, clusterId, members));
   // Incidents can only be marked all at once.
   const unread = unreadIn(listed) === unreadIn(all) ? unreadIn(all) : 0;
   useEffect(() => {

@@ -59,6 +59,8 @@ export interface Details {
   readonly isBusy?: boolean;
   /** Nothing could be read from the host, so its own state is unknown. */
   readonly isHostUnknown?: boolean;
+  /** The node has left the cluster since. */
+  readonly isRemoved?: boolean | undefined;
   readonly isOver?: boolean;
   /** The title of an injected fault that began at the same time. */
   readonly fault?: string | undefined;

@@ -222,14 +222,16 @@ export const nodeCauses = {
   unheard: {
     title: 'Silent for an unknown reason',
     brief: (nodes) => `${nodes} silent, reason unknown`,
-    advice: ({ nodes, hosts, isHostUnknown }) =>
-      isHostUnknown
+    advice: ({ nodes, hosts, isHostUnknown, isRemoved }) => {
+      if (isRemoved) return [`${nodes} has since been removed. Check ${hosts} before you use it again.`, []];
+      return isHostUnknown
         ? [
             `Check that ${hosts} has power and a network connection, and is not out of memory. If it is permanently lost, replace ${nodes}.`,
             [],
             'disk-or-host-dead',
           ]
-        : [`${hosts} responds. Read the log of ${nodes}, and check its data disk.`, ['showLog']],
+        : [`${hosts} responds. Read the log of ${nodes}, and check its data disk.`, ['showLog']];
+    },
   },
   alarmRaised: {
     title: 'Another alarm',

@@ -22,7 +22,7 @@ export const unheard: Cause = {
             nodes: [node],
             text: `no node with a flight record heard from ${node.name} on ${node.hostName}`,
             ...asLostHost(facts, node, episode),
-            details: { isHostUnknown: node.problem !== null && !node.isHostReachable },
+            details: { isHostUnknown: node.problem !== null && !node.isHostReachable, isRemoved: node.isRemoved },
             symptomOf: ['faultInjected', 'linkSlow', 'linkLossy'],
             evidence: [
               inChart(
