@@ -36,7 +36,7 @@ export function lineName({ name, part }: ChartLine): string {
 export function lineLook({ colour, isMinor, isFilled }: ChartLine) {
   return isMinor === true
     ? { stroke: colour, strokeWidth: 1.2, strokeDasharray: '1 3.5' }
-    : { stroke: colour, strokeWidth: isFilled ? 2 : 1.5 };
+    : { stroke: colour, strokeWidth: isFilled ? 1.75 : 1.25 };
 }
 
 /** A line's value at one moment. "idle": there was nothing to measure. "unknown": no data. */

@@ -32,22 +32,24 @@ export function Spans({ spans, axis }: { spans: readonly Span[]; axis: Period })
   const [widthPx, measure] = useWidth();
   return (
     <div ref={measure} className="name relative h-5 text-2xs/4">
-      {arranged(spans, axis, widthPx).map(({ span, left, room, isAtEnd }) => (
-        <div key={`${span.fromUnixMs} ${span.text}`}>
-          {room > 0 && (
+      {arranged(spans, axis, widthPx)
+        .toReversed()
+        .map(({ span, left, room, isAtEnd }) => (
+          <div key={`${span.fromUnixMs} ${span.text}`}>
+            {room > 0 && (
+              <span
+                className="absolute truncate"
+                style={{ maxWidth: `${room}%`, ...(isAtEnd ? { right: 0 } : { left: `${left}%` }) }}
+              >
+                {span.text}
+              </span>
+            )}
             <span
-              className="absolute truncate"
-              style={{ maxWidth: `${room}%`, ...(isAtEnd ? { right: 0 } : { left: `${left}%` }) }}
-            >
-              {span.text}
-            </span>
-          )}
-          <span
-            className="absolute bottom-0 h-[3px] min-w-1 rounded-sm"
-            style={{ ...placeOf(span, axis), background: span.colour }}
-          />
-        </div>
-      ))}
+              className="absolute bottom-0 h-[3px] min-w-1 rounded-sm"
+              style={{ ...placeOf(span, axis), background: span.colour }}
+            />
+          </div>
+        ))}
     </div>
   );
 }

@@ -10,6 +10,7 @@ const SEASON_MS = 180 * HALF_DAY_MS;
 const LETTER_PX = 7.2;
 /** Between two labels. A label may also reach this far beyond the end of the axis. */
 const LABEL_GAP_PX = 12;
+const MIN_STEP_PX = 64;
 
 /** About six ticks at round times in the selected time zone. */
 export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
@@ -35,7 +36,10 @@ export function timeLabels(period: Period, widthPx: number): { readonly t: numbe
   const labelPx = LETTER_PX * Math.max(0, ...labels.map(({ text }) => text.length));
   // Ticks on odd days are closer together at the end of a month.
   const overlaps = (every: number) =>
-    labels.some(({ x }, at) => at % every === 0 && (labels[at + every]?.x ?? Infinity) - x < labelPx + LABEL_GAP_PX);
+    labels.some(
+      ({ x }, at) =>
+        at % every === 0 && (labels[at + every]?.x ?? Infinity) - x < Math.max(MIN_STEP_PX, labelPx + LABEL_GAP_PX),
+    );
   let every = 1;
   while (overlaps(every)) every += 1;
   return labels.filter(({ x }, at) => at % every === 0 && x + labelPx / 2 <= widthPx + LABEL_GAP_PX);

@@ -30,12 +30,12 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
         {isLarge ? <LineToggles lines={lines} /> : <Title spec={spec} />}
         <span className="mr-auto truncate">
           {!spec.saysUnit && unit}
-          {lines.some(({ isMinor }) => isMinor) && ', p99 and median'}
+          {lines.some(({ isMinor }) => isMinor) && ', p99, median'}
         </span>
         {chart.spike && <span className="text-dim">↑ peak {chart.format(chart.spike.value)}</span>}
         {isLarge && <ExportButtons chart={chart} />}
       </div>
-      <div className="flex min-h-5 grow flex-wrap content-start gap-x-3 px-4">
+      <div className="flex min-h-5 grow flex-wrap content-start gap-x-2 px-4">
         {!isLoading && <Legend chart={chart} />}
       </div>
       {notes.length > 0 && (
@@ -44,7 +44,7 @@ export const TimeChart = memo(function TimeChart({ spec, isLarge = false }: { sp
         </div>
       )}
       <InSight
-        className={cn('relative mt-3 mb-5', margins, isLarge ? 'h-[45vh]' : 'h-[clamp(124px,40vh-196px,250px)]')}
+        className={cn('relative mt-3 mb-5', margins, isLarge ? 'h-[45vh]' : 'h-[clamp(124px,40vh-196px,200px)]')}
       >
         {isLoading ? (
           <div className="absolute inset-0 grid place-items-center rounded bg-raise text-dim">Loading…</div>

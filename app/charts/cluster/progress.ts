@@ -79,6 +79,7 @@ export function lagSpans(recording: Recording, lines: readonly ChartLine[]): Spa
   const ofAll = gapsIn(recording, (row) => lines.some(({ series }) => figureAt(row, series) !== null));
   return lines.flatMap((line) => {
     const { series, name, colour } = line;
+    if (series === REACHED) return [];
     const key = lagKey(series);
     const lagAt = (row: Row) => figureAt(row, key) ?? 0;
     const known = rows.filter((row) => figureAt(row, key) !== null);

@@ -1,20 +1,13 @@
 /** A cluster at a glance: is it all right, and was it? */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { isHolding } from '../../../live/fault-state.ts';
-import { useEngineReached } from '../../../state/connection.ts';
 import { ConnectCard } from '../access/connect-card.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { linkViews } from '../topology/links.ts';
-import { TopologyCard } from '../topology/topology-card.tsx';
 import { KeyFigures } from './key-figures.tsx';
 import { NodeSummary } from './node-summary.tsx';
 import { Tips } from './tips.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
-  const links = linkViews(cluster, cluster.faults.filter(isHolding), useEngineReached());
-  const isSlowed = cluster.faults.some((fault) => isHolding(fault) && (fault.impairs?.links.length ?? 0) > 0);
-  const hasBadLink = isSlowed || links.some(({ state }) => state === 'cut' || state === 'down');
   const isUnused = cluster.health.level === 'ok' && cluster.nodes.every(({ sample }) => sample?.keys === 0);
   return (
     <div className="-my-1.5 flex flex-col gap-2.5">
@@ -22,11 +15,10 @@ export function OverviewTab({ cluster }: { cluster: ClusterView }) {
       {isUnused && <ConnectCard cluster={cluster} />}
       <Tips cluster={cluster} />
       <LazyCharts cluster={cluster} only="overview" />
-      <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
+      <div className="grid gap-2.5 min-[1100px]:grid-cols-[3fr_2fr]">
         <NodeSummary cluster={cluster} />
         <KeyFigures cluster={cluster} />
       </div>
-      {hasBadLink && <TopologyCard cluster={cluster} />}
     </div>
   );
 }
