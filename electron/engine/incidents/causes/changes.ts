@@ -4,7 +4,7 @@ import type { Period } from '../../../contract/period.ts';
 import type { Named } from './cause.ts';
 import { clientEventsIn, mainParty } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
-import { during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
+import { bestRun, during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
 import { type Signal, signals } from './signals.ts';
 import { highest, median, quantile } from './statistics.ts';
 
@@ -46,12 +46,12 @@ function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
   return Array.from({ length }, (_, at) => endingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
 }
 
-/** Finds the run of steps that lies furthest outside the middle half of the baseline (Kadane's algorithm). */
+/** Finds the run of steps that lies furthest outside the middle half of the baseline. */
 function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null {
   const measured = (whole: Period) =>
     stepsOf(whole).flatMap((step) => {
       const value = meanIn(node, signal, step);
-      return value === null ? [] : { step, value };
+      return value === null ? [] : { ...step, value };
     });
   const [earlier, steps] = [measured(endingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
   const baseline = earlier.length >= STEPS.minBaseline ? earlier : steps.slice(0, Math.ceil(steps.length / 4));
@@ -59,24 +59,16 @@ function shiftOf(node: NodeFacts, signal: Signal, period: Period): Shift | null 
   let best = { sum: 0, ...period };
   for (const direction of signal.role === 'workload' ? [1, -1] : [1]) {
     const edge = level(0.5 + direction / 4) + signal.noise;
-    let run = { sum: 0, ...period };
-    for (const { step, value } of steps) {
-      const excess = (direction * Math.log2((value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step);
-      run = {
-        sum: Math.max(0, run.sum) + excess,
-        fromUnixMs: (run.sum > 0 ? run : step).fromUnixMs,
-        toUnixMs: step.toUnixMs,
-      };
-      if (run.sum > best.sum) best = run;
-    }
+    const run = bestRun(
+      steps,
+      (step) => (direction * Math.log2((step.value + signal.noise) / edge) - MIN_SCORE) * lengthOf(step),
+    );
+    if (run && run.sum > best.sum) best = run;
   }
   const score =
     (best.sum + MIN_SCORE * lengthOf(best)) / Math.max(lengthOf(best), Math.min(SUSTAINED_MS, lengthOf(period)));
   if (best.sum <= 0 || score < MIN_SCORE) return null;
-  const [compared = period] = episodesOf(
-    baseline.map(({ step }) => step),
-    Infinity,
-  );
+  const [compared = period] = episodesOf(baseline, Infinity);
   return { ...periodOf(best), signal, node, score, baseline: periodOf(compared), before: level(0.5) };
 }
 

@@ -10,10 +10,10 @@ import { ranked } from '../../../../cluster-node/shared/contract/clients/traffic
 import type { ClientExperience } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { trafficIn } from './culprits.ts';
-import { type IndexedFacts, repeatedIn, RETRY_MS, type Sample } from './facts.ts';
+import { BEFORE_MS, type IndexedFacts, repeatedIn, RETRY_MS, type Sample, samplesIn } from './facts.ts';
 import { mainSource } from './load-source.ts';
-import { during, endingAt, lengthOf, periodOf } from './periods.ts';
-import { type Figure, highest, total } from './statistics.ts';
+import { bestRun, contains, during, endingAt, gapsIn, lengthOf, periodOf } from './periods.ts';
+import { type Figure, highest, median, total } from './statistics.ts';
 
 /** Less also happens in a healthy cluster, such as when a client restarts. */
 const LASTING = { count: 5, ms: 8000, samples: 3 };
@@ -60,14 +60,33 @@ export function risesIn(facts: IndexedFacts, figure: Figure<Sample>) {
     const limit =
       RISE_RATIO * (highest(facts.nodes, (node) => rateIn({ ...facts, nodes: [node] }, baseline, figure)) ?? 0);
     const unusual = (sample: Sample) => (((figure(sample) ?? 0) * 1000) / sample.spanMs > limit ? figure(sample) : 0);
-    return lastingIn(facts, unusual, RETRY_MS / 2).filter(
-      (rise) =>
-        rise.toUnixMs > facts.fromUnixMs && rateIn(facts, rise, figure) > RISE_RATIO * rateIn(facts, baseline, figure),
-    );
+    return lastingIn(facts, unusual, RETRY_MS / 2)
+      .flatMap((episode) => phasesOf(facts, episode, unusual))
+      .filter(
+        (rise) =>
+          rise.toUnixMs > facts.fromUnixMs &&
+          rateIn(facts, rise, figure) > RISE_RATIO * rateIn(facts, baseline, figure),
+      );
+  };
+  // One baseline may have been quiet by chance.
+  const isAtypical = (rise: Period) => {
+    const length = Math.floor(Math.min(BEFORE_MS, rise.fromUnixMs - firstUnixMs) / BASELINE_MS);
+    const earlier = Array.from({ length }, (_, at) => endingAt(rise.fromUnixMs - 1 - at * BASELINE_MS, BASELINE_MS));
+    return rateIn(facts, rise, figure) > (RISE_RATIO / 2) * (median(earlier, (one) => rateIn(facts, one, figure)) ?? 0);
   };
   // If the period starts in the middle of the problem, only the start of the record shows what is normal.
   const recent = above(justBefore(facts));
-  return recent.length > 0 ? recent : above(oldest);
+  return recent.length > 0 ? recent : above(oldest).filter(isAtypical);
+}
+
+/** Separates the core of an episode from much weaker times around it, so that noise does not prolong a problem. */
+function phasesOf(facts: IndexedFacts, episode: Period, figure: Figure<Sample>) {
+  const samples = samplesIn(facts, episode).sort((a, b) => a.toUnixMs - b.toUnixMs);
+  const weakRate = total(samples, figure) / total(samples, lengthOf) / RISE_RATIO;
+  const core = bestRun(samples, (sample) => (figure(sample) ?? 0) - weakRate * sample.spanMs) ?? episode;
+  return [core, ...gapsIn(episode, [core])].flatMap((phase) =>
+    lastingIn(facts, (sample) => (contains(phase, sample) ? figure(sample) : 0)),
+  );
 }
 
 /** Without `kinds`, all of them. */

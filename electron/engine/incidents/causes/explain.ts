@@ -39,13 +39,14 @@ const SAME_TIME_MS = 4000;
  * that is explained, which the explanation then repeats.
  */
 export function explain(given: Facts, timeZone?: string, incident?: ClosedIncident): Explanation {
-  const facts = indexFacts(given, timeZone);
-  const asked = { clusterId: facts.clusterId, ...periodOf(facts) };
-  const empty = whyEmpty(facts);
+  const indexed = indexFacts(given, timeZone);
+  const asked = { clusterId: given.clusterId, ...periodOf(given) };
+  const empty = whyEmpty(indexed);
   if (empty !== null)
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
-  const all = findAll(facts);
+  const all = findAll(indexed);
   const sources = withSymptomsFolded(all);
+  const facts = incident ? indexed : refocused(indexed, sources);
   const noticed = effectsOf(
     facts,
     sources,
@@ -136,6 +137,12 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       ...doubts,
     ],
   };
+}
+
+/** Many problems of clients open no incident. A short incident that falls within the period must not hide them. */
+function refocused(facts: IndexedFacts, found: readonly Named[]): IndexedFacts {
+  const isHidden = (one: Named) => one.harm && sharedMs(one, facts) > 2 * lengthOf(facts.asked);
+  return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: periodOf(facts) } : facts;
 }
 
 /** A busy host has hiccups all the time. They are ordinary if no request failed, and they stand out from nothing. */

@@ -72,3 +72,15 @@ export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
     .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: covered[at]?.fromUnixMs ?? whole.toUnixMs }))
     .filter((gap) => lengthOf(gap) > 0);
 }
+
+/** The consecutive parts with the greatest sum of `gain` (Kadane's algorithm). null: no part has a positive gain. */
+export function bestRun<T extends Period>(sorted: readonly T[], gain: (part: T) => number) {
+  let best: (Period & { readonly sum: number }) | null = null;
+  let [sum, fromUnixMs] = [0, 0];
+  for (const part of sorted) {
+    if (sum <= 0) [sum, fromUnixMs] = [0, part.fromUnixMs];
+    sum += gain(part);
+    if (sum > (best?.sum ?? 0)) best = { sum, fromUnixMs, toUnixMs: part.toUnixMs };
+  }
+  return best;
+}

@@ -150,3 +150,18 @@ test('a rise in empty reads does not outweigh a short freeze', () => {
   set({ emptyReads: 200 });
   expect(explain(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
 });
+
+test('stray retransmissions do not prolong an earlier packet loss', () => {
+  set({ tcpRetransmits: 30, abandonedCalls: 1 }, 17, 32);
+  set({ tcpRetransmits: 1 }, 32, 61);
+  expect(named()).toEqual(['clientNetwork']);
+  Object.assign(facts, { fromUnixMs: at(40), toUnixMs: at(58) });
+  expect(named()).toEqual([]);
+});
+
+test('a short incident does not hide a lasting problem of a client', () => {
+  set({ commitP99Ms: 600 }, 16, 18);
+  facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(15), endedAtUnixMs: at(17) }];
+  count('failedComparisons', 'shop', 5);
+  expect(explain(facts).report?.cause).toBe('Conflicting updates of a key');
+});
