@@ -2,39 +2,38 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
-import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
-import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
+import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
+import type { KeyValueMachine } from '../../kv/machine.ts';
+import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import type { Input } from '../../paxos/interface.ts';
 import {
   type Gossip,
   type MemberCall,
   type MemberCallFrame,
   memberCallIn,
 } from '../../shared/contract/calls/member-call.ts';
+import type { Ballot, MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
+import type { Configuration } from '../../shared/contract/cluster/configuration.ts';
 import { RecentPathFlaws } from '../../shared/contract/cluster/link-flaws.ts';
-import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import type { MemberEndpoint } from '../../kv/admin/admin-change.ts';
-import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { Input } from '../../paxos/interface.ts';
-import type { DigestFrame, Hello } from '../peer/codec.ts';
-import type { PeerTls } from '../peer/identity.ts';
-import type { LinkFilter } from '../peer/link-filter.ts';
+import type { MemberAddress, NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import { isAtLeast, OWN_RELEASE, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import type { OwnLog } from '../peer/told-length.ts';
-import { Transport, type TransportOptions } from '../peer/transport.ts';
-import type { Recorder } from '../../monitoring/recorder/recorder.ts';
+import { type SystemError, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { EventLog } from '../events/event-log.ts';
 import { diskChecks } from '../members/disk-checks.ts';
 import { Door } from '../members/door.ts';
+import { FormerQuorum } from '../members/former-quorum.ts';
 import type { KnownDisks } from '../members/known-disks.ts';
 import type { Membership } from '../members/membership.ts';
 import type { Revocations } from '../members/revocations.ts';
+import type { DigestFrame, Hello } from '../peer/codec.ts';
+import type { PeerTls } from '../peer/identity.ts';
+import type { LinkFilter } from '../peer/link-filter.ts';
+import type { OwnLog } from '../peer/told-length.ts';
+import { Transport, type TransportOptions } from '../peer/transport.ts';
 import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
-import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
-import { FormerQuorum } from '../members/former-quorum.ts';
-import { type SystemError, systemErrorInWords } from '../../shared/contract/common/system-error.ts';
 
 /** How often connections to members that were removed a while ago are looked for and closed. */
 const REACH_AGAIN_MS = 60_000;
@@ -231,6 +230,7 @@ export class PeerLinks {
   }
 
   #onLink(member: MemberSlot, isUp: boolean): void {
+    if (isUp) this.#pathFlaws.onConnected(member);
     const { membership, eventLog, submit } = this.#parts;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });

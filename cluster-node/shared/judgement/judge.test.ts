@@ -336,3 +336,10 @@ it.each(linkFlawSchema.options.filter(isRefusal))('does not blame the network fo
   expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
   expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });
+
+it.each([
+  [64, 'node-1 and node-3'],
+  [600, 'all 3 nodes'],
+])('beside two very slow disks, one sync of %i ms blames %s', (lastSyncMs, nodes) => {
+  expect(say([{ slowSyncMs: 2100 }, { lastSyncMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
+});

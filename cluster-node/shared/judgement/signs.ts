@@ -8,6 +8,8 @@ import type { Occurrence, Situation } from './condition.ts';
 import type { NodeEvidence } from './evidence.ts';
 import { isSyncStalled } from './stalls.ts';
 
+const COMPARABLE_RATIO = 0.2;
+
 export const causeOfShortage = { cpu: 'cpuStarved', memory: 'memoryPressure' } as const;
 
 export function signOfAbsence({ absence, exit, shortage }: NodeEvidence): Occurrence['sign'] {
@@ -40,8 +42,11 @@ export function signOfCut(node: NodeEvidence, { nodes }: Situation): Occurrence[
 
 /** Disks that are not slow enough for a finding of their own, but show that another slow disk is not the only one. */
 export function signsOfSlowDisks({ nodes }: Situation): Sign<NodeEvidence>[] {
-  // Healthy disks have a slow sync now and then, which does not compare with a hang.
-  const slowMs = nodes.some(({ isDiskHanging }) => isDiskHanging) ? STALLED_SYNC_MS : SLOW_SYNC_MS;
+  // Healthy disks have a slow sync now and then, which does not compare with a hang or a far slower disk.
+  const slowestMs = Math.max(
+    ...nodes.map(({ isDiskHanging, slowSyncMs = 0 }) => (isDiskHanging ? Infinity : slowSyncMs)),
+  );
+  const slowMs = Math.min(STALLED_SYNC_MS, Math.max(SLOW_SYNC_MS, slowestMs * COMPARABLE_RATIO));
   const isSlow = ({ syncWaitMs = 0, lastSyncMs = 0, pauseMs = 0 }: NodeEvidence) =>
     isSyncStalled(syncWaitMs, pauseMs) || lastSyncMs - pauseMs >= slowMs;
   return nodes

@@ -58,6 +58,11 @@ export class RecentPathFlaws {
     if (!isRefusal(flaw)) this.#flaws = [...this.#flaws, { memberSlot, flaw, atMs }].slice(-MAX_PATH_FLAWS);
   }
 
+  /** Random loss and resets also stall handshakes. One that succeeds proves that large packets get through. */
+  onConnected(memberSlot: number): void {
+    this.#flaws = this.#flaws.filter((one) => one.memberSlot !== memberSlot || one.flaw !== 'largePackets');
+  }
+
   at(nowMs: number): PathFlaw[] {
     return this.#flaws
       .map(({ atMs, ...flaw }) => ({ ...flaw, agoMs: Math.round(nowMs - atMs) }))

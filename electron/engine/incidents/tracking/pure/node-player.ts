@@ -1,4 +1,9 @@
 /** Plays one node's recording: what is known of the node at each moment. */
+import type {
+  RecordedEvent,
+  RecordedSample,
+  RunEnd,
+} from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import {
   isRefusal,
   LINK_FLAW_AGAIN_MS,
@@ -8,11 +13,6 @@ import {
 } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import type {
-  RecordedEvent,
-  RecordedSample,
-  RunEnd,
-} from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';
 
 export const STEP_MS = 1000;
@@ -55,7 +55,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
       isStill,
       absence: null,
       alarms: withFigures(alarmsAt(atUnixMs), sample),
-      ...flawsAt(atUnixMs),
+      ...flawsAt(atUnixMs, sample),
     };
   };
 }
@@ -64,7 +64,8 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
 export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
   const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
   let next = 0;
-  return (atUnixMs) => {
+  return (atUnixMs, { peers }) => {
+    for (const { memberSlot, roundTripMs } of peers) if (roundTripMs !== null) paths.onConnected(memberSlot);
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { kind, finding } = event;
       // A new run repeats what still stands, and says nothing of what was mended while the node was down.
@@ -82,7 +83,7 @@ export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) =
 /** A refusal that is not recorded again has ended. */
 function flawPlayerOf(
   events: readonly RecordedEvent[],
-): (atUnixMs: number) => Pick<NodeMoment, 'refusals' | 'pathFlaws'> {
+): (atUnixMs: number, sample: RecordedSample) => Pick<NodeMoment, 'refusals' | 'pathFlaws'> {
   const paths = new RecentPathFlaws();
   const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
   let next = 0;
