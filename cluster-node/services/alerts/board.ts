@@ -1,6 +1,6 @@
 /** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
-import type { Silence } from '../../shared/contract/services/alert-settings.ts';
 import { isOutage } from '../../shared/contract/common/conditions.ts';
+import type { Silence } from '../../shared/contract/services/alert-settings.ts';
 import { conditionNames, conditions } from '../../shared/judgement/judge.ts';
 import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../../shared/judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
@@ -121,8 +121,11 @@ export class Board {
       const wasWorse =
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
+      // A node that has just returned sees only the end of an outage.
+      const isNewcomer = isOutage(trouble) && !this.#outage.isSettled;
       // A node that keeps crashing is also silent after each crash.
-      const keepsWords = trouble.condition !== 'nodeCrashing' && (wasWorse || known.finding === 'nodeCrashing');
+      const keepsWords =
+        trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
       // Receivers know it by the kind of its condition, so that stays.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
       this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, look);

@@ -220,3 +220,12 @@ test('corrupted packets that cut off one node after another are one alert, which
     },
   ]);
 });
+
+test('the end of an outage names the same nodes as its beginning, whichever returns first', async () => {
+  const site = await calm(5);
+  await freeze(site, [3, 4, 5], [40, 0]);
+  await freeze(site, [2, 4, 5], [2, 30]);
+  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
+  const places = lines.filter((line) => line.startsWith('Where'));
+  expect(places).toEqual(Array(2).fill(expect.stringMatching(/^Where: node-3.*node-4.*node-5/)));
+});

@@ -95,11 +95,12 @@ export class Recurrences<T extends Trouble> {
   }
 }
 
-/** The longest run of the latest spells that adds up. Empty: none does. */
+/** The longest run of the latest spells that adds up, without a pause that ends a recurrence. Empty: none does. */
 function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
   const endMs = spells.at(-1)?.toMs ?? 0;
   let [totalMs, count] = [0, 0];
   for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {
+    if ((spells[spells.length - at]?.fromMs ?? toMs) - toMs > LONGEST_PAUSE_UNITS * unitMs) break;
     totalMs += toMs - fromMs;
     if (totalMs >= Math.max(LEAST_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
   }
