@@ -1,17 +1,17 @@
 /** Why a cluster behaved as it did in a period. All times are on the engine's clock. */
 import * as z from 'zod';
-import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
-import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
-import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
 import {
   recordedEventSchema,
   recordedSampleSchema,
   runEndSchema,
 } from '../../cluster-node/shared/contract/calls/recording.ts';
 import { shortageSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
+import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
 import { trafficSchema } from '../../cluster-node/shared/contract/clients/traffic.ts';
-import { clusterKeysViewSchema } from './certificates.ts';
+import { capacitiesSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
+import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
 import { call } from './call.ts';
+import { clusterKeysViewSchema } from './certificates.ts';
 import { faultPeriodSchema } from './history.ts';
 import { incidentSchema, momentSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
@@ -138,7 +138,7 @@ const changeSchema = z.object({
   label: z.string(),
   /** `waiting`: the average number that waited. */
   unit: z.enum(['ms', 'ratio', 'count', 'waiting', 'perSecond', 'bytes', 'bytesPerSecond']).catch('count'),
-  /** The name of the node on which it moved most. */
+  /** The nodes on which it moved most, in words. The values are those of the one with the largest change. */
   node: z.string(),
   /** The client that accounts for most of it, if that is known. */
   client: z.string().nullable(),

@@ -4,8 +4,9 @@ import type { Change, ClientExperience, Explanation, Finding, Report } from './c
 import { durationQualifier, type Symptom } from './incidents.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
-/** Names, such as "node-1" and "ops@desk", keep their case. */
-export const capitalized = (text: string) => text.replace(/^[a-z](?=[a-z]*[ :])/, (letter) => letter.toUpperCase());
+/** Names, such as "node-1", "ops@desk" and "shop at 10.0.0.7", keep their case. */
+export const capitalized = (text: string) =>
+  text.replace(/^[a-z](?=[a-z]*[ :])(?![a-z]* at [\da-f]*[.:])/, (letter) => letter.toUpperCase());
 
 /** An explanation of an earlier release has only its sentence. */
 export function reportIn({ report, causes, effect }: Explanation): Report {

@@ -7,6 +7,7 @@ import type { IndexedFacts, NodeFacts } from './facts.ts';
 import { bestRun, during, endingAt, episodesOf, lengthOf, overlap, periodOf, sharedMs } from './periods.ts';
 import { type Signal, signals } from './signals.ts';
 import { highest, median, quantile } from './statistics.ts';
+import { namesOf } from './words.ts';
 
 const BASELINE_MS = 120_000;
 const STEPS = { minMs: 3000, maxCount: 300, minBaseline: 3, charted: 60 };
@@ -24,6 +25,8 @@ const MAX_CHANGES = 4;
 export interface Shift extends Period {
   readonly signal: Signal;
   readonly node: NodeFacts;
+  /** The other nodes on which it moved about as much. */
+  readonly alike?: readonly NodeFacts[];
   readonly baseline: Period;
   readonly before: number;
   readonly score: number;
@@ -81,13 +84,15 @@ export function shiftsIn(facts: IndexedFacts, effect: Period | null): Shift[] {
   };
   return signals
     .flatMap((signal) => {
-      const [first, second] = facts.nodes
+      const [first, ...rest] = facts.nodes
         .flatMap((node) => shiftOf(node, signal, period) ?? [])
         .sort((a, b) => b.score - a.score);
       if (first === undefined) return [];
-      const place = first.score > 2 * (second?.score ?? 0) ? RANK.onOneNode : 1;
+      const similar = rest.filter(({ score }) => 2 * score >= first.score);
+      const alike = similar.filter((one) => overlap(one, first)).map(({ node }) => node);
+      const place = similar.length === 0 ? RANK.onOneNode : 1;
       const time = effect === null || overlap(first, effect) ? 1 : RANK.besideEffect;
-      return { ...first, rank: first.score * RANK[signal.role] * place * time };
+      return { ...first, alike, rank: first.score * RANK[signal.role] * place * time };
     })
     .sort((a, b) => b.rank - a.rank);
 }
@@ -140,16 +145,18 @@ export function changesOf(facts: IndexedFacts, shifts: readonly Shift[]): Change
   const charted = { fromUnixMs: fromUnixMs - Math.min(BASELINE_MS, (toUnixMs - fromUnixMs) / 2), toUnixMs };
   const steps = stepsOf(charted, STEPS.charted);
   const short = (value: number | null) => value && Number(value.toPrecision(3));
-  return shown.map(({ signal, node, before, ...shift }) => {
+  return shown.map(({ signal, node, alike = [], before, ...shift }) => {
+    // The nodes that stayed calm are the comparison, if there are any.
+    const moved = alike.length + 1 < facts.nodes.length ? [node, ...alike] : [node];
     const own = (period: Period) => short(meanIn(node, signal, period));
     const others = (period: Period) =>
-      short(median(facts.nodes, (one) => (one === node ? null : meanIn(one, signal, period))));
+      short(median(facts.nodes, (one) => (moved.includes(one) ? null : meanIn(one, signal, period))));
     return {
       ...periodOf(shift),
       signal: signal.name,
       label: signal.label,
       unit: signal.unit,
-      node: node.name,
+      node: namesOf(moved),
       client: mainParty(clientEventsIn(facts, shift).filter(({ kind }) => kind === signal.name)).client,
       before: short(before) ?? 0,
       during: own(shift) ?? 0,

@@ -115,7 +115,7 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons, shift
   const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
   const figures = [
     outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),
-    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period)),
+    ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period), total(samples, failedCalls)),
     {
       label: 'Writes per second',
       value:
@@ -155,12 +155,13 @@ function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
   return spanMs ? (total(samples, ({ writes }) => writes) * 1000) / spanMs : null;
 }
 
-function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Report['figures'] {
+function failuresOf(samples: readonly Sample[], within: readonly Sample[], failedInEffect: number): Report['figures'] {
   if (within.length === 0)
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
   const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
   const failed = total(samples, failedCalls);
+  const elsewhere = failed > 2 * failedInEffect ? `; ${count(failed - failedInEffect)} failed at other times` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
   const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
   // Nodes of earlier releases count only writes.
@@ -170,7 +171,7 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Repo
     {
       label: 'Failed requests',
       value: count(failed),
-      note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node`,
+      note: `of ${samples.some(isCoarse) ? 'about ' : ''}${count(failed + answered)} that reached a node${elsewhere}`,
     },
     ...(comparisons > 0 ? [{ label: 'Failed comparisons', value: count(comparisons), note: '' }] : []),
     ...(refused > 0 ? [{ label: 'Refused connections', value: count(refused), note: '' }] : []),

@@ -2,8 +2,8 @@
  * Replaces the names of clients and of changes' authors, which are often those of machines, by "client-1", "client-2" and
  * so on. Explanations made afterwards cannot name them.
  */
-import { type Client, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { RecordedEvent } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import { type Client, isConsole } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { Author } from '../../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { Traffic } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
@@ -49,7 +49,8 @@ export function withoutClientNames(facts: Facts): Facts {
     traffic: node.traffic?.map(clean),
     events: node.events.map(ofEvent),
   }));
-  return { ...facts, nodes };
+  const acts = facts.acts.map((act) => (act.kind === 'clientLimit' ? { ...act, title: 'Change a client limit' } : act));
+  return { ...facts, nodes, acts };
 }
 
 /** An incident about a client's certificate has the client's name at the end of its key, and in its title and text. */

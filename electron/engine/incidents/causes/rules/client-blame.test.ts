@@ -390,4 +390,5 @@ test.each([
   facts.acts = [{ ...act, fromUnixMs: at(30), toUnixMs: at(31) }];
   expect(advised()).toEqual(expected);
   expect(explain(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
+  expect(JSON.stringify(withoutClientNames(facts).acts)).not.toContain(name);
 });
