@@ -165,3 +165,10 @@ test('a short incident does not hide a lasting problem of a client', () => {
   count('failedComparisons', 'shop', 5);
   expect(explain(facts).report?.cause).toBe('Conflicting updates of a key');
 });
+
+test('retransmissions do not explain why refused clients complete fewer requests', () => {
+  set({ tcpRetransmits: 2, okCalls: 0 });
+  expect(named()).toEqual(['clientNetwork']);
+  set({ deniedCalls: 10 });
+  expect(named()).toEqual(['clientsUnauthorized']);
+});

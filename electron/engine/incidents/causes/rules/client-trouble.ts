@@ -20,6 +20,7 @@ const NOTICE_MS = 5000;
 /** A periodic compare-and-swap that loses, as between Kubernetes' compactors, stays below this rate per second. */
 const MIN_CONFLICT_RATE = 2;
 const MIN_RETRANSMIT_RATE = 1;
+const MIN_ABANDONED = 2;
 const SLOWED_RATIO = 0.75;
 
 type Rise = ReturnType<typeof risesIn>[number] & ReturnType<typeof mainParty>;
@@ -86,6 +87,10 @@ function hasGrown(facts: IndexedFacts, rise: Period, ms: Figure<Sample>): boolea
 
 const hasSlowed = (facts: IndexedFacts, rise: Period) => hasGrown(facts, rise, ({ callP99Ms }) => callP99Ms);
 
+/** Packet loss causes none of these. */
+const refusedCalls = (one: Sample) =>
+  total([one.unauthenticatedCalls, one.deniedCalls, one.tooLargeCalls, one.limitedCalls], (count) => count);
+
 export const clientRules = {
   /** A short queue is how a lock works. */
   lockContended: ruleFor({
@@ -110,9 +115,12 @@ export const clientRules = {
         // Retransmitted requests arrive in bursts, so the slow seconds show a loss that the average hides.
         const served = (period: Period) =>
           total(facts.nodes, ({ samples }) => usual(during(samples, period), (one) => one.okCalls));
-        if (abandoned < 2 && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
+        if (abandoned < MIN_ABANDONED && served(rise) >= SLOWED_RATIO * served(justBefore(rise))) return null;
         const broken = total(rise.parts, (one) => one.brokenConnections);
         if (broken > rise.count / 2) return `connections of ${rise.who} were reset ${times(broken)}`;
+        // A busy host also retransmits a little. New refusals are direct evidence of why clients suffered.
+        const newRefusalRate = rateIn(facts, rise, refusedCalls) - rateIn(facts, justBefore(rise), refusedCalls);
+        if ((newRefusalRate * lengthOf(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
         return rateIn(facts, rise, (one) => one.tcpRetransmits) < MIN_RETRANSMIT_RATE
           ? null
           : 'packets were lost between clients and nodes';

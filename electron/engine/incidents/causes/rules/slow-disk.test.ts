@@ -64,7 +64,9 @@ test('syncs that take only a few pauses may be a symptom of a starved process', 
 });
 
 test('syncs that the status calls slow do not rule the cause out, even during pauses', () => {
-  expect(slowDisk.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })))).toContain('200 ms per sync');
+  expect(slowDisk.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })), 'slowDisk')).toContain(
+    '200 ms per sync',
+  );
   expect(slowDisk.against(factsWith([], { fsyncP50Ms: 3, longestPauseMs: 9 }))).toContain('most 3 ms');
 });
 

@@ -64,8 +64,7 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
 export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
   const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
   let next = 0;
-  return (atUnixMs, { peers }) => {
-    for (const { memberSlot, roundTripMs } of peers) if (roundTripMs !== null) paths.onConnected(memberSlot);
+  return (atUnixMs) => {
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { kind, finding } = event;
       // A new run repeats what still stands, and says nothing of what was mended while the node was down.
@@ -87,7 +86,8 @@ function flawPlayerOf(
   const paths = new RecentPathFlaws();
   const latest = new Map<number, PeerRefusal & { atUnixMs: number }>();
   let next = 0;
-  return (atUnixMs) => {
+  return (atUnixMs, { peers }) => {
+    for (const { memberSlot, roundTripMs } of peers) if (roundTripMs !== null) paths.onConnected(memberSlot);
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { flaw, memberSlot } = event;
       if (flaw && memberSlot) paths.record(memberSlot, flaw, event.atUnixMs);

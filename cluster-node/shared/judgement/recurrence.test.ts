@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest';
+import { quoted } from './condition.ts';
+import { Recurrences } from './recurrence.ts';
+import { troubleOf } from './trouble.ts';
+
+test('a recurrence does not reach back over a long pause', () => {
+  const trouble = troubleOf('nodeSilent', { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' }, quoted('Silent.'));
+  const recurrences = new Recurrences();
+  const seen = Array.from({ length: 340 }, (_, second) => {
+    const isPresent = second < 5 || (second >= 300 && second % 10 < 6);
+    return recurrences.take(isPresent ? [trouble] : [], second * 1000, 10_000);
+  });
+  expect(seen.at(-1)).toMatchObject([{ beganMsAgo: 40_000 }]);
+});
