@@ -45,7 +45,9 @@ const ttls = [
 ];
 
 const RANKS = { links: 0, node: 1, nodes: 1, cluster: 2, clients: 3 };
-const kinds = faultKinds.toSorted((a, b) => RANKS[describeFault(a).on] - RANKS[describeFault(b).on]).map((value) => ({ value, label: faultTitle(value) }));
+const kinds = faultKinds
+  .toSorted((a, b) => RANKS[describeFault(a).on] - RANKS[describeFault(b).on])
+  .map((value) => ({ value, label: faultTitle(value) }));
 
 const usualSettings = Object.fromEntries(
   Object.entries(faultSettings).map(([name, setting]) => [name, String(bareNumber(setting, setting.usual))]),
