@@ -100,17 +100,14 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
 
 function NewestCheck({ cluster }: { cluster: ClusterView }) {
   const { backups, isLoading } = useAllBackups(cluster);
-  return isLoading ? (
-    <Busy>Querying the hosts…</Busy>
-  ) : (
-    <FileCheck file={backups.find(({ defect }) => defect === null)?.file} />
-  );
+  if (isLoading) return <Busy>Querying the hosts…</Busy>;
+const file = backups.find(({ defect }) => defect === null)?.file;
+return <><p className="text-dim">{file ?? `No backup of ${cluster.name} was found. Select a file to check.`}</p><FileCheck key={file} file={file} /></>;
 }
 
 /** Without `file`, the operator selects one. */
-function FileCheck(props: { file?: string | undefined }) {
-  const [file] = useState(props.file);
-  const source = useBackupSource(file);
+function FileCheck({ file }: { file?: string | undefined }) {
+    const source = useBackupSource(file);
   const verified = useVerified(source.path);
   return (
     <div className="grid gap-3">

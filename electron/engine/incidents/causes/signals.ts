@@ -44,7 +44,7 @@ const withRole = (role: Signal['role'], rows: readonly Row[]) =>
 
 export const signals = [
   ...withRole('source', [
-    ['fsyncP50Ms', 'Disk sync latency', 'ms', 15, 'slowDisk'],
+    ['fsyncP50Ms', 'Sync latency', 'ms', 15, 'slowDisk'],
     ['longestSyncMs', 'Longest disk sync', 'ms', 150, 'slowDisk'],
     ['cpuWaitRatio', 'Time waiting for a CPU', 'ratio', 0.15, 'cpuStarved'],
     ['stolenRatio', 'CPU steal time', 'ratio', 0.1, 'cpuStarved'],
