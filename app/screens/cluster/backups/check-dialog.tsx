@@ -37,6 +37,8 @@ export function CheckDialog({ cluster, onClose }: ClusterDialogProps) {
     if (!test.isIdle && operation?.state !== 'succeeded') return <StartedOperation operation={operation} />;
     if (backups?.settings.store === undefined)
       return operation ? <p>{operation.outcome}</p> : <NewestCheck cluster={cluster} />;
+    if (test.isIdle && backups.loss?.kind === 'everything' && backups.loss.cause === 'nothingSent')
+      return <p>The destination has no backup of this data yet.</p>;
     const isEncrypted = backups.settings.recipients !== undefined;
     return (
       <>
@@ -101,13 +103,18 @@ export function BackupDetailsDialog({ file, onClose }: { file: string; onClose: 
 function NewestCheck({ cluster }: { cluster: ClusterView }) {
   const { backups, isLoading } = useAllBackups(cluster);
   if (isLoading) return <Busy>Querying the hosts…</Busy>;
-const file = backups.find(({ defect }) => defect === null)?.file;
-return <><p className="text-dim">{file ?? `No backup of ${cluster.name} was found. Select a file to check.`}</p><FileCheck key={file} file={file} /></>;
+  const file = backups.find(({ defect }) => defect === null)?.file;
+  return (
+    <>
+      <p className="text-dim">{file ?? `No backup of ${cluster.name} was found. Select a file to check.`}</p>
+      <FileCheck key={file} file={file} />
+    </>
+  );
 }
 
 /** Without `file`, the operator selects one. */
 function FileCheck({ file }: { file?: string | undefined }) {
-    const source = useBackupSource(file);
+  const source = useBackupSource(file);
   const verified = useVerified(source.path);
   return (
     <div className="grid gap-3">

@@ -64,7 +64,7 @@ export function ConnectionsCard({ cluster }: { cluster: ClusterView }) {
     return (
       <div className={cn(cell, tone)}>
         {text}
-        {from.standing === 'voter' && clientPort(from.memberSlot, to)}
+        {isCurrent && from.sample !== null && from.standing === 'voter' && clientPort(from.memberSlot, to)}
       </div>
     );
   };

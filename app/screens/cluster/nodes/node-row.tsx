@@ -63,7 +63,10 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
       <NodeStateCell node={node} state={state} />
       <td className="pr-3" title={`${clientEndpointOf(node)}${service?.pid ? `, pid ${service.pid}` : ''}`}>
         <Figure
-          value={service && (isFrozen ? 'no response' : <Process node={node} state={service.state} />)}
+          value={
+            service &&
+            (isFrozen ? 'no response' : isOld ? service.state : <Process node={node} state={service.state} />)
+          }
           seen={seen}
         />
         <AgeIfOld seen={seen} />

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { describeRehearsal, type Rehearsal } from './rehearsal.ts';
+
+const restored = {
+  clusterName: 'orders',
+  keys: 1,
+  segments: 0,
+  startedAtUnixMs: 0,
+  recoveryPointUnixMs: 0,
+  problems: [],
+};
+const verdictWith = (more: object) => describeRehearsal({ ...restored, ...more } as unknown as Rehearsal, String)[0];
+
+it('does not call a rehearsal a success if its destination protects nothing', () => {
+  const warning = '/mnt/b is local.';
+  expect(verdictWith({})).toMatch(/succeeded\.$/);
+  expect(verdictWith({ warning })).toMatch(/restored the data, but \/mnt\/b is local\.$/);
+  expect(verdictWith({ warning, problems: [{}] })).toMatch(/failed\.$/);
+});
