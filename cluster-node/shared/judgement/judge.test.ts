@@ -17,7 +17,14 @@ type Node =
       Partial<
         Pick<
           NodeEvidence,
-          'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy' | 'shortage' | 'pauseMs' | 'isUnsupervised'
+          | 'isDiskHanging'
+          | 'slowSyncMs'
+          | 'lastSyncMs'
+          | 'hasStoodStill'
+          | 'isHostBusy'
+          | 'shortage'
+          | 'pauseMs'
+          | 'isUnsupervised'
         >
       >);
 
