@@ -50,7 +50,7 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
         render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {
           const { run: verb, look } = buttonOf(consequence, action.kind);
-          return { title: consequence.words.title, verb, look, description: `Cluster ${name}` };
+          return { title: consequence.words.title, verb, look };
         },
       }}
       run={async (order, { shown, why }) => {

@@ -14,14 +14,15 @@ import type { Button } from '../ui/button.tsx';
 import { CheckField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
-import { TextField, useField } from '../ui/field.tsx';
+import { TextField } from '../ui/field.tsx';
+import { type Fields, useForm } from '../ui/use-form.ts';
 import { type NamedChange, useChange } from './late-failures.ts';
 import { StartedOperation } from './operation-progress.tsx';
 
 /** What the operator is asked. A preview may override each of these. */
 interface Terms {
   readonly title: string;
-  /** Default: the cluster's name and id. */
+  /** Default: the cluster's name. */
   readonly description?: ReactNode;
   /** Text of the button that runs the change. */
   readonly verb: string;
@@ -112,7 +113,7 @@ export const ACCEPT_OUTAGE = 'Accept that writes may stop during the change';
 export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(props: Props<Order, Shown, Result>) {
   const { order, preview, cluster, onClose, onStop, isDone = () => true } = props;
   const formId = useId();
-  const why = useField();
+  const why = useForm({ why: '' }).field('why');
   const [hasLeftForm, setLeftForm] = useState(false);
   const [round, previewAgain] = useReducer((count: number) => count + 1, 0);
   const sending = useChange({
@@ -176,7 +177,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const frame = {
     open: true,
     title: terms.title,
-    description: terms.description ?? (cluster && `${cluster.clusterName} · ${cluster.clusterId}`),
+    description: terms.description ?? (cluster && `Cluster ${cluster.clusterName}`),
   };
 
   if (sent !== null && (operationId !== null || props.renderResult)) {
@@ -336,7 +337,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
-function WhyField(field: ReturnType<typeof useField>) {
+function WhyField(field: ReturnType<Fields<unknown>['field']>) {
   return (
     <TextField
       label="Reason (optional, saved in the audit log)"

@@ -119,7 +119,7 @@ function StepLine({ step, now }: { step: OperationStep; now: number }) {
             <span className={detail}>{breakable(step.detail)}</span>
           ))}
       </span>
-      <span className="shrink-0 text-2xs whitespace-nowrap text-faint">
+      <span className="shrink-0 text-xs whitespace-nowrap text-faint">
         {step.progressRatio !== null
           ? `${Math.round(step.progressRatio * 100)} %`
           : took !== null && formatDuration(took)}

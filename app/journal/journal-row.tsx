@@ -72,7 +72,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
 
 function Said({ line }: { line: string }) {
   const { read } = readLogLine(line);
-  if (read === null) return <span className="truncate font-mono text-2xs">{line}</span>;
+  if (read === null) return <span className="truncate font-mono text-xs">{line}</span>;
   return (
     <span className="truncate">
       {read.message}

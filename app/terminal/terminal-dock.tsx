@@ -30,7 +30,7 @@ export function TerminalDock() {
             </IconAction>
           </span>
         ))}
-        <span className="mr-1 ml-auto text-2xs text-faint">Shift+F6 leaves the terminal</span>
+        <span className="mr-1 ml-auto text-xs text-faint">Shift+F6 leaves the terminal</span>
         <IconAction
           label={isTall ? 'Make the terminals smaller' : 'Make the terminals larger'}
           onClick={() => setTall(!isTall)}

@@ -38,7 +38,7 @@ export function FailureNote({ failure: given, className }: { failure: Failure | 
           </Button>
           {open && (
             <ScrollRegion label="Raw output" className="mt-1 ml-2 max-h-56 overflow-auto rounded-md bg-bg p-2.5">
-              <pre className="font-mono text-2xs whitespace-pre-wrap">{raw}</pre>
+              <pre className="font-mono text-xs whitespace-pre-wrap">{raw}</pre>
             </ScrollRegion>
           )}
         </div>

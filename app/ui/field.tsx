@@ -1,4 +1,4 @@
-import { type ComponentProps, type ReactNode, useId, useState } from 'react';
+import { type ComponentProps, type ReactNode, useId } from 'react';
 import { cn } from './class-names.ts';
 
 const box =
@@ -90,10 +90,4 @@ export function SelectField({
       )}
     </Framed>
   );
-}
-
-/** The state of a field, to be spread into it. */
-export function useField(first = '') {
-  const [value, setValue] = useState(first);
-  return { value, onChange: (event: { target: { value: string } }) => setValue(event.target.value) };
 }

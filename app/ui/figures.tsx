@@ -16,7 +16,7 @@ const useIsCurrent = ({ isCurrent }: Seen) => useEngineReached() && isCurrent;
 
 export function Age({ at }: { at: number | null }) {
   const age = useAtNow((now) => (at === null ? null : formatAge(now - at)));
-  return age === null ? null : <span className="ml-1.5 text-2xs whitespace-nowrap text-faint">{age} ago</span>;
+  return age === null ? null : <span className="ml-1.5 text-xs whitespace-nowrap text-faint">{age} ago</span>;
 }
 
 export function AgeIfOld({ seen }: { seen: Seen }) {

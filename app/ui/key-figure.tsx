@@ -51,7 +51,7 @@ export function KeyFigure(props: {
         href === undefined ? 'flex-auto' : 'min-w-max flex-1 hover:bg-raise',
       )}
     >
-      <dt className="text-2xs whitespace-nowrap text-faint">
+      <dt className="text-xs whitespace-nowrap text-faint">
         {href === undefined ? (
           term
         ) : (

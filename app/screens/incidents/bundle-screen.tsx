@@ -108,7 +108,7 @@ function Attachment({ name, content }: Bundle['attachments'][number]) {
   return (
     <>
       <ScrollRegion label={name} className="mb-1.5 max-h-80 overflow-auto rounded-md bg-bg p-2">
-        <pre className="font-mono text-2xs">
+        <pre className="font-mono text-xs">
           {text.slice(0, SHOWN_CHARACTERS)}
           {text.length > SHOWN_CHARACTERS && '\n… Save the file to see the rest.'}
         </pre>

@@ -103,7 +103,8 @@ function Table({ clusterId }: { clusterId: string | undefined }) {
   // Incidents can only be marked all at once.
   const unread = unreadIn(listed) === unreadIn(all) ? unreadIn(all) : 0;
   useEffect(() => {
-    if (unread > 0 && !document.hidden) markIncidentsRead();
+    // With a query, the list is only shown until the period is fixed.
+    if (unread > 0 && !document.hidden && currentQuery() === '') markIncidentsRead();
   }, [unread]);
   return (
     <>

@@ -23,7 +23,7 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
   };
   return (
     <Popover.Root open={open} onOpenChange={setOpen}>
-      <Popover.Trigger data-testid="status-details" className="ml-auto shrink-0 text-accent underline">
+      <Popover.Trigger data-testid="status-details" className="shrink-0 text-accent underline">
         {diagnoses.length > 1 ? `${diagnoses.length} problems` : 'Details'}
       </Popover.Trigger>
       <Popover.Portal>

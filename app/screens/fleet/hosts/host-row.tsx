@@ -56,7 +56,7 @@ export const HostRow = memo(
             </a>
             <MaintenanceMark hostId={host.hostId} />
             {host.labels && (
-              <span className="block max-w-48 truncate text-2xs font-normal text-faint">
+              <span className="block max-w-48 truncate text-xs font-normal text-faint">
                 {showLabels(host).join(' ')}
               </span>
             )}
@@ -236,7 +236,7 @@ function Fsync({ nodes }: { nodes: readonly NodeView[] }) {
 function Since({ at }: { at: number }) {
   const age = useAtNow((now) => formatAge(now - at));
   return (
-    <span className="ml-1.5 align-middle text-2xs whitespace-nowrap text-faint">
+    <span className="ml-1.5 align-middle text-xs whitespace-nowrap text-faint">
       <span className="sr-only">for </span>
       {age}
     </span>
