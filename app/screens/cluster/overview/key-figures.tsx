@@ -8,8 +8,6 @@ import { useLinkAtTime } from '../../../route/router.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Ago } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { plural } from '../../../words/format.ts';
-import { hasNoMargin } from '../../../words/margin.ts';
 import { useBackups } from '../backups/use-backups.ts';
 
 interface FigureProps {
@@ -22,20 +20,9 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
   const linkTo = (tab: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
     <KeyFigureRow isCurrent={useEngineReached()}>
-      <Tolerance cluster={cluster} />
       <Quota cluster={cluster} href={linkTo('settings')} />
       <LastBackup cluster={cluster} href={linkTo('backups')} />
     </KeyFigureRow>
-  );
-}
-
-function Tolerance({ cluster: { quorum } }: { cluster: ClusterView }) {
-  const { tolerates } = quorum;
-  const isLost = (tolerates ?? 0) < 0;
-  return (
-    <KeyFigure term="Fault tolerance" tone={isLost ? 'bad' : hasNoMargin(quorum) ? 'warn' : undefined}>
-      {tolerates === null ? null : isLost ? 'no quorum' : plural(tolerates, 'node')}
-    </KeyFigure>
   );
 }
 

@@ -15,7 +15,7 @@ export function OverviewTab({ cluster }: { cluster: ClusterView }) {
       {isUnused && <ConnectCard cluster={cluster} />}
       <Tips cluster={cluster} />
       <LazyCharts cluster={cluster} only="overview" />
-      <div className="grid gap-2.5 min-[1100px]:grid-cols-[3fr_2fr]">
+      <div className="grid gap-2.5 min-[1100px]:grid-cols-[2fr_1fr]">
         <NodeSummary cluster={cluster} />
         <KeyFigures cluster={cluster} />
       </div>
