@@ -2,7 +2,7 @@
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { LiveContext } from '../live/context.ts';
-import { backdateMemberships } from '../telemetry/memberships.ts';
+import { correctJoinTimes } from '../telemetry/memberships.ts';
 import { ROLLED_UP, SECONDS } from '../telemetry/store/tiers.ts';
 import { type ClusterStates, framesOf, mergeStates, statesIn } from './frames.ts';
 import { clipped, split, union } from './pure/period-sets.ts';
@@ -45,7 +45,7 @@ export async function fillPiece(parts: LiveContext, request: Request): Promise<v
     toUnixMs: toUnixMs + STAMP_MS,
     stepMs: isFine ? undefined : stepMs,
   });
-  backdateMemberships(parts, clusterId, nodes);
+  correctJoinTimes(parts, clusterId, nodes);
   const detailed = isFine || !nodes.some(mayHideOutage) ? undefined : await statesByStep(parts, request);
   function* frames() {
     for (const frame of framesOf(cluster, nodes, { stepMs, detailed }))

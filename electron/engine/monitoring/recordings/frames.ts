@@ -53,7 +53,8 @@ export function* framesOf(
   let ledAtUnixMs = 0;
   // A cluster that is being created has no outage.
   let isBorn = !nodes.every(
-    ({ samples, events: [first] }) => samples.length === 0 || (first?.kind === 'runBegan' && !first.lastRun),
+    ({ samples, events: [first] }) =>
+      samples.length === 0 || samples[0]?.decidedUpTo === 0 || (first?.kind === 'runBegan' && !first.lastRun),
   );
   for (const [atUnixMs, byNode] of [...moments].sort(([a], [b]) => a - b)) {
     const seen = [...byNode.values()];

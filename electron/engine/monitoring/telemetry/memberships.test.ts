@@ -7,7 +7,7 @@ import { storedClusterSchema, storedHostSchema, storedMemberSchema } from '../..
 import { FleetStore } from '../../state/store/store.ts';
 import { History } from './history.ts';
 import { historyCatalogue } from './history-answers.ts';
-import { backdateMemberships, membershipsOf, recordsOfPeriod, saveMemberships } from './memberships.ts';
+import { correctJoinTimes, membershipsOf, recordsOfPeriod, saveMemberships } from './memberships.ts';
 
 const clusterId = 'c-00000001';
 const node = (slot: number) => ({
@@ -65,7 +65,7 @@ it('names a former node and its removed host in the catalogue', async () => {
 
 it('dates a node back to the first sample of its flight record', () => {
   const { parts, namesAt } = replaced();
-  backdateMemberships(parts, clusterId, [{ ...node(2), samples: [{ atUnixMs: 40 }] }]);
+  correctJoinTimes(parts, clusterId, [{ ...node(2), events: [], samples: [{ atUnixMs: 40 }] }]);
   expect([30, 50].map(namesAt)).toEqual([['node-1'], ['node-1', 'node-2']]);
 });
 

@@ -10,6 +10,8 @@ import { OLDEST_SECONDS } from './store/tiers.ts';
 /** A document for each cluster. */
 const MEMBERSHIPS = 'memberships';
 const storedSchema = z.array(membershipSchema);
+/** A flight record that begins later than this was lost and begun again. */
+const MAX_INSTALL_MS = 10 * 60_000;
 const MAX_SEARCHED_EVENTS = 20_000;
 
 type Parts = Pick<HostContext, 'store' | 'clock'>;
@@ -40,15 +42,20 @@ export function saveMemberships(parts: Parts): void {
   for (const { clusterId } of parts.store.listClusters()) save(parts, clusterId, membershipsOf(parts, clusterId));
 }
 
-/** A console learns late of a node that another console has added. The node's flight record shows since when it ran. */
-export function backdateMemberships(
+/** A node is stored before it is installed, or long after another console added it. Its flight record shows since when it ran. */
+export function correctJoinTimes(
   parts: Parts,
   clusterId: string,
-  records: readonly (Placed & { readonly samples: readonly { readonly atUnixMs: number }[] })[],
+  records: readonly (Placed &
+    Pick<NodeRecording, 'events'> & { readonly samples: readonly { readonly atUnixMs: number }[] })[],
 ): void {
   const memberships = membershipsOf(parts, clusterId).map((one) => {
-    const firstUnixMs = records.find((record) => isSame(record, one))?.samples[0]?.atUnixMs ?? Infinity;
-    return firstUnixMs < (one.joinedAtUnixMs ?? 0) ? { ...one, joinedAtUnixMs: firstUnixMs } : one;
+    const { samples: [sample] = [], events: [event] = [] } = records.find((record) => isSame(record, one)) ?? {};
+    if (sample === undefined || one.joinedAtUnixMs === undefined) return one;
+    const delayMs = sample.atUnixMs - one.joinedAtUnixMs;
+    const isFirstRun = event?.kind === 'runBegan' && !event.lastRun && delayMs < MAX_INSTALL_MS;
+    const joinedAtUnixMs = Math.min(sample.atUnixMs, isFirstRun ? event.atUnixMs : one.joinedAtUnixMs);
+    return { ...one, joinedAtUnixMs };
   });
   if (parts.store.getCluster(clusterId) !== null) save(parts, clusterId, memberships);
 }
@@ -84,12 +91,18 @@ export function recordsOfPeriod(
   period: ClusterPeriod,
   records: readonly NodeRecording[],
 ): NodeRecording[] {
+  const running = parts.store.listRunningOperations();
   return membershipsOf(parts, period.clusterId).flatMap(({ joinedAtUnixMs = 0, leftAtUnixMs = 0, ...member }) => {
     const record = records.find((one) => isSame(one, member));
-    if (record)
-      return Math.min(joinedAtUnixMs, record.samples[0]?.atUnixMs ?? Infinity) <= period.toUnixMs || record.problem
-        ? record
-        : [];
+    if (record) {
+      const hasRun =
+        joinedAtUnixMs <= period.fromUnixMs || (record.samples[0]?.atUnixMs ?? Infinity) <= period.toUnixMs;
+      // An unreadable record may be older than this console knows, unless its node is just being installed.
+      const isInstalling = running.some(
+        (one) => one.clusterId === period.clusterId && one.startedAtUnixMs <= joinedAtUnixMs,
+      );
+      return hasRun || (record.problem !== null && !isInstalling) ? record : [];
+    }
     const wasMember = joinedAtUnixMs <= period.fromUnixMs && leftAtUnixMs > period.toUnixMs;
     if (!wasMember || records.some(({ memberSlot }) => memberSlot === member.memberSlot)) return [];
     const problem = 'The node has since been removed from the cluster.';
