@@ -69,8 +69,9 @@ async function measure(checkout: string, seconds: number) {
   ]);
   const exited = once(app, 'exit');
   try {
-    const window = run('xdotool', 'search', '--sync', '--onlyvisible', '--name', 'c .* Synod').trim();
+    // The search fails if one of the windows of the start closes meanwhile.
     await sleep(SETTLING_MS.opened);
+    const window = run('xdotool', 'search', '--sync', '--onlyvisible', '--name', 'c .* Synod').trim();
     if (!(await desk.showsConsole())) throw new Error('The window does not show the console.');
     const overview = await usage(Number(app.pid), seconds);
     run('xdotool', 'windowminimize', '--sync', window);
