@@ -4,6 +4,7 @@
  * Opens the desktop application without a GPU on the overview of an idle lab cluster of three nodes, and then minimises
  * it. Prints the CPU time of its processes in percent of a core, as JSON. `--beside`: another built checkout, which is
  * measured first. Needs Electron, Xvfb, openbox and xdotool. No debugger is attached, because it would keep the page visible.
+ * `zygote` includes the renderer and the GPU process where they keep the command line of their parent.
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
