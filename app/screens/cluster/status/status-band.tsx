@@ -16,7 +16,6 @@ import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { Prose } from '../../../ui/prose.tsx';
-import { plural } from '../../../words/format.ts';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
 import { FaultCountdown } from './fault-countdown.tsx';
@@ -77,9 +76,6 @@ export function StatusBand({
         >
           {health.headline}
         </b>
-        {level === 'ok' && isOverview && cluster.quorum.tolerates !== null && (
-          <span className="shrink-0 text-dim">Tolerates {plural(cluster.quorum.tolerates, 'failure')}.</span>
-        )}
         {outage?.isWitnessed && (
           <span className="max-[1199px]:hidden">
             <Since at={outage.sinceUnixMs} />
