@@ -13,8 +13,8 @@ import { Swatch } from '../../../ui/swatch.tsx';
 
 export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { cluster: ClusterView }) {
   const slots = nodes.map(({ memberSlot }) => memberSlot);
-  const item = (verb: string, node: NodeView, action: Action, isPossible: boolean) => (
-    <MenuItem needsEngine key={node.nodeId} disabled={!isPossible} onClick={() => ask(action)}>
+  const item = (verb: string, node: NodeView, action: Action) => (
+    <MenuItem needsEngine key={node.nodeId} onClick={() => ask(action)}>
       <Swatch memberSlot={node.memberSlot} />
       {verb} {node.name}…
       <NodeCondition condition={node.condition} className="ml-auto pl-4" />
@@ -30,15 +30,16 @@ export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { c
         </Button>
       }
     >
-      {nodes.map((node) =>
-        item('Fail over to', node, { kind: 'failover', clusterId, target: node.nodeId }, canLead(node)),
-      )}
-      <hr className="my-1" />
-      {nodes.map((node) => {
-        const links = isolate(node.memberSlot, slots);
-        return item('Isolate', node, { kind: 'partition', clusterId, links, ttlMs: faultTtl.usual }, nodes.length > 1);
-      })}
-      <hr className="my-1" />
+      {nodes
+        .filter(canLead)
+        .map((node) => item('Fail over to', node, { kind: 'failover', clusterId, target: node.nodeId }))}
+      <hr className="my-1 first:hidden [hr+&]:hidden" />
+      {nodes.length > 1 &&
+        nodes.map((node) => {
+          const links = isolate(node.memberSlot, slots);
+          return item('Isolate', node, { kind: 'partition', clusterId, links, ttlMs: faultTtl.usual });
+        })}
+      <hr className="my-1 first:hidden [hr+&]:hidden" />
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
       <MenuItem needsEngine danger onClick={() => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' })}>
         Destroy the cluster…
