@@ -2,8 +2,8 @@
  * Builds everything that is run or shipped into `dist/`:
  *
  *   node/synod-node.cjs     node, agent and supervisor in one file: what goes to the hosts
- *   cli/                    the command line with an engine of its own, the shells' completions, the runbooks, and the
- *                           JSON schema of a cluster file
+ *   cli/                    the command line with an engine of its own, its help, the shells' completions, the runbooks,
+ *                           and the JSON schema of a cluster file
  *   lab/server.js           the SSH server of the hosts on this computer
  *   history/thread.js       the thread that keeps history on disk
  *   simulator/drill.js      the simulator, which predicts the result of a drill
@@ -18,9 +18,11 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
+import { createProgram } from '../cli/program.ts';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { NOTICES_FILE, NOTICES_MODULE } from '../contract/notices.ts';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';
+import { lazyConstants } from './lazy-constants.ts';
 import { withLoader } from './node-program.ts';
 import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
 import { collectNotices, formatNotices } from './notices/notices.ts';
@@ -74,6 +76,7 @@ const commandLine: BuildOptions = {
   entryPoints: { synod: 'electron/cli/main.ts', names: 'electron/cli/names.ts' },
   outdir: 'dist/cli',
   splitting: true,
+  plugins: [refuseTestCode(root), lazyConstants(root)],
 };
 
 const cjs = (entry: string, outfile: string): BuildOptions => ({
@@ -135,6 +138,25 @@ function writeCompletions(): void {
   }
 }
 
+/** `synod --help` for each width of a terminal from 80 columns, for the launcher to print. The last one wraps no line. */
+function writeHelp(): void {
+  const page = { columns: 0, text: '' };
+  const program = createProgram(packageJson.version, {
+    writeOut: (text) => (page.text += text),
+    getOutHelpWidth: () => page.columns,
+  });
+  const helpAt = (columns: number): string => {
+    Object.assign(page, { columns, text: '' });
+    program.outputHelp();
+    return page.text;
+  };
+  const unwrapped = helpAt(Number.POSITIVE_INFINITY);
+  const pages: (typeof page)[] = [];
+  for (let columns = 80; pages.at(-1)?.text !== unwrapped; columns++)
+    if (helpAt(columns) !== pages.at(-1)?.text) pages.push({ ...page });
+  writeFileSync(join(dist, 'cli/help.json'), JSON.stringify(pages));
+}
+
 async function buildRenderer(): Promise<void> {
   // With any other value, such as a test runner's, Vite bundles the development build of React.
   process.env['NODE_ENV'] = 'production';
@@ -166,6 +188,7 @@ for (const part of [freshnessFile(root), join(dist, 'build.json'), join(dist, 'c
   rmSync(part, { recursive: true, force: true });
 await buildProcesses();
 writeCompletions();
+writeHelp();
 if (hasRenderer) await buildRenderer();
 writeNotices();
 recordBuild();

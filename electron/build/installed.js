@@ -1,6 +1,9 @@
 /** Where npm has put a package that this one needs. Plain JavaScript without dependencies: the launcher asks, too, on whatever Node there is. */
-import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
+
+// An import would also load the promises and streams of this module.
+const { existsSync } = createRequire(import.meta.url)('node:fs');
 
 /**
  * The package's folder: in `node_modules` of `root`, or beside `root` where npm has installed both into one `node_modules`. No further

@@ -4,17 +4,18 @@
  * then starts the real command with the pinned Node runtime. Plain JavaScript without dependencies, because it runs
  * before they are installed.
  */
-import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { constants } from 'node:os';
-import { dirname, join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { createRequire } from 'node:module';
 import { installedPackage } from '../build/installed.js';
-import { isFresh } from '../build/sources.js';
 import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
+
+// Every command waits for this file. An `import` of one of Node's modules would also load all of its optional parts.
+const require = createRequire(import.meta.url);
+const { spawn } = require('node:child_process');
+const { once } = require('node:events');
+const { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
+const { constants } = require('node:os');
+const { dirname, join } = require('node:path');
+const { fileURLToPath } = require('node:url');
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 /** The desktop package has the built programs right in its folder. */
@@ -76,7 +77,7 @@ async function withLock(work) {
       if (!holderLives(lock)) rmSync(lock, { force: true });
       else if (Date.now() > deadline)
         fail(`another Synod process is still setting up (${lock}). Wait for it or remove the file.`);
-      else await pause(200);
+      else await require('node:timers/promises').setTimeout(200);
     }
   }
   const free = () => rmSync(lock, { force: true });
@@ -99,7 +100,8 @@ function holderLives(lock) {
 }
 
 const lockDigest = () =>
-  createHash('sha256')
+  require('node:crypto')
+    .createHash('sha256')
     .update(readFileSync(join(root, 'package-lock.json')))
     .digest('hex');
 const stamp = join(root, 'node_modules/.synod-installed');
@@ -159,6 +161,7 @@ async function prepare({ build: wantsBuild }) {
   if (!isCheckout) return;
   if (!isInstalled()) await withLock(() => isInstalled() || install());
   if (!wantsBuild) return;
+  const { isFresh } = await import('../build/sources.js');
   if (isFresh(root)) return;
   await withLock(async () => {
     if (isFresh(root)) return;
@@ -239,9 +242,20 @@ else await start();
 
 async function start() {
   await prepare({ build: first !== '--run' });
-  const completion = join(dist, `cli/completion.${rest[0]}`);
-  if (first === '--run') handOverScript(rest);
-  else if (first === 'completion' && args.length === 2 && existsSync(completion))
-    process.stdout.write(readFileSync(completion));
+  const text = builtText();
+  if (text !== undefined) process.stdout.write(text);
+  else if (first === '--run') handOverScript(rest);
   else if (first !== '--prepare-only') handOverCommand(args);
+}
+
+/**
+ * The command's output, if the build has written it. It then needs no second process.
+ * @returns {string | undefined}
+ */
+function builtText() {
+  const read = (name) => (existsSync(join(dist, name)) ? readFileSync(join(dist, name), 'utf8') : undefined);
+  if (first === 'completion' && args.length === 2) return read(`cli/completion.${rest[0]}`);
+  if (args.length !== 1 || !['--help', '-h', 'help'].includes(first)) return undefined;
+  const width = process.stdout.isTTY ? process.stdout.columns : 80;
+  return JSON.parse(read('cli/help.json') ?? '[]').findLast(({ columns }) => columns <= width)?.text;
 }

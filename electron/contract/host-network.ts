@@ -33,7 +33,7 @@ export const givenNetworkSchema = z.object({
   listenClient: listenSchema.optional(),
 });
 
-const { shape } = givenNetworkSchema;
+const shape = givenNetworkSchema.shape;
 /** An absent field stays as it is, and null removes it. */
 export const networkChangeSchema = z.object({
   peerAddress: shape.peerAddress.nullish(),

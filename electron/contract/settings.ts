@@ -16,7 +16,7 @@ export {
   newClusterSettings,
 } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
-const { shape } = clusterSettingsSchema;
+const shape = clusterSettingsSchema.shape;
 
 export const configuredSchema = z.object({
   heartbeatMs: z.number().int(),
@@ -72,8 +72,6 @@ interface SettingText {
 }
 
 export type SettingName = keyof ClusterSettings;
-export const settingNames = clusterSettingsSchema.keyof().options;
-
 export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   autoCompaction: {
     label: 'Automatic compaction',
@@ -186,6 +184,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     show: ({ tlsSans = ['none'] }) => tlsSans.join(','),
   },
 };
+
+export const settingNames = Object.keys(settingTexts) as SettingName[];
 
 /** The change that the text asks for, or what is wrong with the text. */
 export function readSetting(name: SettingName, text: string): SettingsChange | string {
