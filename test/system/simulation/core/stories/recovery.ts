@@ -17,6 +17,15 @@ function delayNextScript({ hosts }: Stage): void {
   };
 }
 
+story('after a recovery, a node action does not wait for the lost hosts', async (ann, stage) => {
+  await loseMajority(ann, stage);
+  await ann.done(ann.recover());
+  await ann.reopen();
+  const askedAtUnixMs = Date.now();
+  await ann.done(ann.act('nodeStop', 1));
+  expect(Date.now() - askedAtUnixMs).toBeLessThan(2500);
+});
+
 describe('a majority that returns', () => {
   story('stays after a destruction that has deleted nothing', async (ann, stage) => {
     stage.refuseSsh([1, 2, 3]);
