@@ -25,7 +25,7 @@ import { HostTargets } from './host-targets.ts';
 import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
 import { logInAnew, type NewLogin } from './new-login.ts';
 import type { Prompts } from './prompts.ts';
-import { type Reachability, reachabilityOf, sinceWhen, unknownReachability, withDoubt } from './reachability.ts';
+import { nextReachability, type Reachability, reachabilityOf, unknownReachability, withDoubt } from './reachability.ts';
 import type { SecretStore } from './secrets.ts';
 
 export interface HostsOptions {
@@ -350,10 +350,8 @@ export class Hosts {
   #sees(host: StoredHost, state: HostConnectionState): void {
     const live = this.#live.get(host.hostId);
     if (live === undefined) return;
-    const before = live.reachability;
     const next = reachabilityOf(state, host.name, this.#options.clock());
-    const isNews = next.state !== before.state || next.failure?.message !== before.failure?.message;
-    if (isNews) live.reachability = { ...next, sinceUnixMs: sinceWhen(before, next) };
+    live.reachability = nextReachability(live.reachability, next);
     this.#listeners.tell(host.hostId);
   }
 }

@@ -10,8 +10,15 @@ export function unknownReachability(nowUnixMs: number): Reachability {
   return { state: 'unknown', sinceUnixMs: nowUnixMs, offeredKey: null, failure: null };
 }
 
+/** An unreachable host stays so during further attempts to connect, or every command would wait for each of them. */
+export function nextReachability(before: Reachability, next: Reachability): Reachability {
+  const isRetry = before.state === 'unreachable' && next.state === 'connecting';
+  const isSame = next.state === before.state && next.failure?.message === before.failure?.message;
+  return isRetry || isSame ? before : { ...next, sinceUnixMs: sinceWhen(before, next) };
+}
+
 /** Several failed attempts in a row count as one outage. */
-export function sinceWhen(before: Reachability, next: Reachability): number {
+function sinceWhen(before: Reachability, next: Reachability): number {
   const isOneTime = [before, next].every(({ state }) => state !== 'reachable' && state !== 'unknown');
   return isOneTime ? before.sinceUnixMs : next.sinceUnixMs;
 }
