@@ -98,6 +98,8 @@ export function command<
     /** Ends the help. */
     readonly notes?: string;
     readonly engine?: E;
+    /** See `EngineUse`. */
+    readonly isOnDemand?: boolean;
     /** Checks and reads input before the engine starts. */
     readonly prepare?: (given: Arguments<Usage, A> & Given<O>) => Prepared | Promise<Prepared>;
     readonly run: (given: Arguments<Usage, A> & Given<O>, client: Clients[E], prepared: Prepared) => unknown;
@@ -120,11 +122,13 @@ export function command<
         await spec.run(given, client as Clients[E], prepared);
       };
       const engines = { existing: withEngine, anew: withEngineAnew, reading: withEngineToRead, none: () => run() };
-      await engines[spec.engine ?? 'existing'](given, run).catch((error: unknown) => {
-        if (!(error instanceof OnlyShown)) throw error;
-        note(error.message);
-        process.exitCode = planExitCodes.pending;
-      });
+      await engines[spec.engine ?? 'existing']({ ...given, isOnDemand: spec.isOnDemand }, run).catch(
+        (error: unknown) => {
+          if (!(error instanceof OnlyShown)) throw error;
+          note(error.message);
+          process.exitCode = planExitCodes.pending;
+        },
+      );
     });
   };
 }

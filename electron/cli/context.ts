@@ -27,6 +27,12 @@ export interface GlobalOptions {
   readonly sudoPasswordStdin?: boolean;
 }
 
+interface EngineUse extends GlobalOptions {
+  readonly cluster?: string | undefined;
+  /** The engine connects only to the clusters that the command asks about. Default: true if a cluster is named. */
+  readonly isOnDemand?: boolean | undefined;
+}
+
 /** Exit codes of `cluster plan` and `cluster apply`. Their 2 does not mean wrong use. */
 export const planExitCodes = { nothingToDo: 0, pending: 2, refused: 3, wrongUse: 64 } as const;
 
@@ -106,40 +112,37 @@ const missing = (stateDir: string) =>
  * the work changes nothing, so it begins again if the engine ends under it. Throws UsageError if the folder is missing.
  */
 export async function withEngine<T>(
-  { state }: GlobalOptions,
+  given: EngineUse,
   work: (client: EngineClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
-  const stateDir = resolveStateDir(state);
+  const stateDir = resolveStateDir(given.state);
   if (isUnknownFolder(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
-  return await withEngineOf(stateDir, work, isRepeatable);
+  return await withEngineOf(stateDir, work, { ...given, isRepeatable });
 }
 
 /** Like `withEngine`, but reads a missing state folder as an empty one. That one is thrown away, so `work` cannot write. */
 export async function withEngineToRead<T>(
-  { state }: GlobalOptions,
+  given: EngineUse,
   work: (client: ReadingClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
-  const stateDir = resolveStateDir(state);
-  if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, isRepeatable);
+  const stateDir = resolveStateDir(given.state);
+  if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, { ...given, isRepeatable });
   note(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
-    return await withEngineOf(empty, work, isRepeatable);
+    return await withEngineOf(empty, work, { ...given, isRepeatable });
   } finally {
     rmSync(empty, { recursive: true, force: true });
   }
 }
 
 /** Like `withEngine`, but creates a missing state folder. For commands that may be the first in a new fleet. */
-export async function withEngineAnew<T>(
-  { state }: GlobalOptions,
-  work: (client: EngineClient) => Promise<T>,
-): Promise<T> {
-  const stateDir = resolveStateDir(state);
+export async function withEngineAnew<T>(given: EngineUse, work: (client: EngineClient) => Promise<T>): Promise<T> {
+  const stateDir = resolveStateDir(given.state);
   noteNewFolder(stateDir);
-  return await withEngineOf(stateDir, work, false);
+  return await withEngineOf(stateDir, work, { ...given, isRepeatable: false });
 }
 
 export function noteNewFolder(stateDir: string): void {
@@ -151,16 +154,19 @@ const MOST_ATTEMPTS = 3;
 async function withEngineOf<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
-  isRepeatable: boolean,
+  { cluster, isOnDemand = cluster !== undefined, isRepeatable }: EngineUse & { isRepeatable: boolean },
 ): Promise<T> {
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
   for (let attempt = 1; ; attempt++) {
-    const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, isAtTerminal());
+    const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, {
+      canAnswer: isAtTerminal(),
+      isOnDemand,
+    });
     stopping.set(client, stop);
     if (isEarlier) earlier.add(client);
     try {
-      await provideSudoPassword(client);
+      await provideSudoPassword(client, { isOnDemand });
       return await answering(client, work);
     } catch (error) {
       if (!isOver() || error instanceof OnlyShown) throw error;
@@ -178,11 +184,16 @@ let sudoPassword: string | null = null;
 export const keepSudoPassword = (password: string | null): void => void (sudoPassword = password);
 
 /** A host that does not answer now shows that where it is needed. */
-export async function provideSudoPassword(client: EngineClient, isMeant = (_host: HostView) => true): Promise<void> {
+export async function provideSudoPassword(
+  client: EngineClient,
+  { isMeant = (_host: HostView): boolean => true, isOnDemand = false },
+): Promise<void> {
   const secret = sudoPassword;
   if (secret === null) return;
   const hosts = (await client.fleet.get()).hosts.filter(isMeant);
-  await Promise.allSettled(hosts.map(({ hostId }) => client.hosts.provideSecret({ hostId, secret, purpose: 'sudo' })));
+  await Promise.allSettled(
+    hosts.map(({ hostId }) => client.hosts.provideSecret({ hostId, secret, purpose: 'sudo', isOnDemand })),
+  );
 }
 
 /** Replaces the transport's error message. */

@@ -19,11 +19,19 @@ import { catchSignals, wasSignalled } from './signals.ts';
 export const distDir = fileURLToPath(new URL('..', import.meta.url));
 
 /** Starts an engine for this state folder. */
-export async function openEngine(stateDir: string, { isDemo = false } = {}): Promise<Engine> {
+export async function openEngine(stateDir: string, { isDemo = false, isOnDemand = false } = {}): Promise<Engine> {
   const [{ createEngine }, { engineLog }] = await Promise.all([import('../engine/engine.ts'), import('./log.ts')]);
   const secrets = await keyringOrMemory();
   const startedAs = ['synod', ...process.argv.slice(2)].join(' ');
-  return createEngine({ stateDir, resources: loadResources(distDir), log: engineLog(), secrets, startedAs, isDemo });
+  return createEngine({
+    stateDir,
+    resources: loadResources(distDir),
+    log: engineLog(),
+    secrets,
+    startedAs,
+    isDemo,
+    isOnDemand,
+  });
 }
 
 /** Like a process that is stopped, a suspended command makes no call and sees no answer. */
@@ -51,9 +59,11 @@ export interface AnyEngine {
   readonly isEarlier?: boolean;
 }
 
-/** `canAnswer`: a person is at the command's terminal. */
-export function joinOrOpenEngine(stateDir: string, canAnswer: boolean): Promise<AnyEngine> {
-  const caller = { isConsole: false, canAnswer, environment: process.env };
+export function joinOrOpenEngine(
+  stateDir: string,
+  needs: Pick<Caller, 'canAnswer' | 'isOnDemand'>,
+): Promise<AnyEngine> {
+  const caller = { isConsole: false, ...needs, environment: process.env };
   return joinOrOpen(
     () => join(stateDir, caller),
     () => open(stateDir, caller),
@@ -72,7 +82,7 @@ async function join(stateDir: string, caller: Caller): Promise<AnyEngine | null>
 }
 
 async function open(stateDir: string, caller: Caller): Promise<AnyEngine> {
-  const engine = await openEngine(stateDir);
+  const engine = await openEngine(stateDir, { isOnDemand: caller.isOnDemand ?? false });
   engine.callers.admit(caller);
   // A folder that cannot hold a socket still serves one command after the other.
   const socket = await openEngineSocket(engine, stateDir, { isOfCommand: true }).catch(() => null);

@@ -42,6 +42,17 @@ export async function followedFleet(client: ReadingClient, follow: string | null
   return fleet;
 }
 
+/** The ids of the clusters to which these clusters, nodes or hosts belong. Removed members count too. */
+export function clustersWith({ clusters, hosts }: FleetSnapshot, ids: readonly string[]): string[] {
+  const all = new Set([...ids, ...hosts.flatMap(({ hostId, nodeIds }) => (ids.includes(hostId) ? nodeIds : []))]);
+  return clusters
+    .filter(
+      ({ clusterId, nodes, leaving }) =>
+        all.has(clusterId) || [...nodes, ...leaving].some(({ nodeId }) => all.has(nodeId)),
+    )
+    .map(({ clusterId }) => clusterId);
+}
+
 export function findNode({ name, nodes }: ClusterView, nameOrId: string): NodeView {
   const found = nodes.find((node) => node.nodeId === nameOrId || node.name === nameOrId);
   if (found === undefined) throw new UsageError(`no node "${nameOrId}" in ${name}. ${known(nodes, 'nodes')}`);

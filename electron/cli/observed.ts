@@ -5,7 +5,7 @@ import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import { note } from './context.ts';
-import { findCluster, followedFleet } from './find.ts';
+import { clustersWith, findCluster, findHost, followedFleet } from './find.ts';
 import { hintsFor } from './hints.ts';
 import { labelled } from './lines.ts';
 import type { ReadingClient } from './reading-client.ts';
@@ -23,17 +23,24 @@ const TICK_MS = 500;
  * The fleet after each host with a node has answered or failed. Anything not seen after `PATIENCE_MS` stays unknown.
  */
 export async function observedFleet(client: ReadingClient): Promise<FleetSnapshot> {
-  return await whenHeard(client, null, silence());
+  return await whenHeard(client, null);
 }
 
 /** Waits only for the hosts of one cluster. `undefined`: the only cluster. Throws UsageError. */
 export async function observedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
-  const isIn = (host: HostView, { clusters }: FleetSnapshot): boolean =>
-    clusters.some((one) => one.clusterId === clusterId && one.nodes.some((node) => node.hostId === host.hostId));
-  const silentHosts = silence();
-  const fleet = await whenHeard(client, clusterId, (seen) => silentHosts(seen).filter((host) => isIn(host, seen)));
-  return findCluster(fleet, clusterId);
+  return findCluster(await whenHeard(client, { clusterIds: [clusterId] }), clusterId);
+}
+
+/** Waits only for the clusters that have a node on one of these hosts. Throws UsageError. */
+export async function observedHosts(client: ReadingClient, namesOrIds: readonly string[]): Promise<FleetSnapshot> {
+  const stored = await client.fleet.get();
+  const hasNodes = (text: string) =>
+    stored.hosts.some(({ hostId, name, nodeIds }) => [hostId, name].includes(text) && nodeIds.length > 0);
+  // Another console may have added a spare host to any cluster.
+  const fleet = namesOrIds.every(hasNodes) ? stored : await client.fleet.get({ follow: null });
+  const hostIds = namesOrIds.map((text) => findHost(fleet, text).hostId);
+  return await whenHeard(client, { clusterIds: clustersWith(fleet, hostIds), hostIds });
 }
 
 /** `undefined`: all clusters. Throws UsageError. */
@@ -47,7 +54,7 @@ export async function probedClusters(client: ReadingClient, nameOrId: string | u
   const observed = await observedClusters(client, nameOrId);
   // An engine of an earlier release makes no probes.
   if (!observed.some(({ clients }) => clients !== undefined)) return observed;
-  await client.probes.settle();
+  await client.probes.settle(nameOrId === undefined ? undefined : { clusterId: observed[0]?.clusterId });
   const { clusters } = await client.fleet.get();
   return clusters.filter(({ clusterId }) => observed.some((one) => one.clusterId === clusterId));
 }
@@ -112,17 +119,34 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
   ]);
 }
 
-type MissingIn = (fleet: FleetSnapshot) => readonly HostView[];
+/** What a command is about. null: the whole fleet. */
+type Scope = { readonly clusterIds: readonly string[]; readonly hostIds?: readonly string[] } | null;
 
-/** `follow`: the cluster whose record is read first. null: all. */
-async function whenHeard(client: ReadingClient, follow: string | null, missingIn: MissingIn): Promise<FleetSnapshot> {
-  const { fromMemory = [], ...first } = await client.fleet.get({ follow });
-  const heard = await waitForHosts(client, first, missingIn);
-  // Slow hosts have answered by now.
-  return fromMemory.length === 0 ? heard : followedFleet(client, follow);
+/** Leaves out the other clusters and their hosts. `withLeaving`: keeps the hosts of removed members. */
+function narrowed(fleet: FleetSnapshot, scope: Scope, { withLeaving = false } = {}): FleetSnapshot {
+  if (scope === null) return fleet;
+  const clusters = fleet.clusters.filter(({ clusterId }) => scope.clusterIds.includes(clusterId));
+  const nodes = clusters.flatMap((one) => [...one.nodes, ...(withLeaving ? one.leaving : [])]);
+  const hosts = fleet.hosts.filter(
+    ({ hostId, nodeIds }) => scope.hostIds?.includes(hostId) || nodes.some(({ nodeId }) => nodeIds.includes(nodeId)),
+  );
+  return { ...fleet, clusters, hosts };
 }
 
-async function waitForHosts(client: ReadingClient, first: FleetSnapshot, missingIn: MissingIn): Promise<FleetSnapshot> {
+/** Reads the clusters' records first. */
+async function whenHeard(client: ReadingClient, scope: Scope): Promise<FleetSnapshot> {
+  const followed = scope?.clusterIds ?? [null];
+  const answers = await Promise.all(followed.map((follow) => client.fleet.get({ follow })));
+  let heard = await waitForHosts(client, answers.at(-1) ?? (await client.fleet.get()), scope);
+  // Slow hosts have answered by now.
+  for (const follow of followed.filter((_, at) => answers[at]?.fromMemory?.length))
+    heard = await followedFleet(client, follow);
+  return heard;
+}
+
+async function waitForHosts(client: ReadingClient, first: FleetSnapshot, scope: Scope): Promise<FleetSnapshot> {
+  const silentHosts = silence();
+  const missingIn = (fleet: FleetSnapshot) => silentHosts(narrowed(fleet, scope));
   let latest = first;
   const names = (): string =>
     missingIn(latest)
@@ -144,7 +168,7 @@ async function waitForHosts(client: ReadingClient, first: FleetSnapshot, missing
     for await (const snapshot of wholes<FleetSnapshot>(changes)) {
       latest = snapshot;
       if (missingIn(latest).length > 0) continue;
-      note(...obstaclesIn(latest));
+      note(...obstaclesIn(narrowed(latest, scope, { withLeaving: true })));
       return latest;
     }
   } catch (error) {

@@ -1,5 +1,9 @@
 import { oc } from '@orpc/contract';
-import { failureSchema } from './model.ts';
+import * as z from 'zod';
+import { clusterIdSchema, failureSchema } from './model.ts';
+
+/** The input of a call that waits for hosts. With a cluster, it waits only for that cluster's hosts. */
+export const awaitedClusterSchema = z.object({ clusterId: clusterIdSchema.optional() }).nullish();
 
 /** Every failed call reports this error, with host, command, cause and next step. */
 export const call = oc.errors({

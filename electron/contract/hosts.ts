@@ -30,6 +30,8 @@ export const hostCalls = {
         hostId: hostIdSchema,
         secret: z.string().min(1),
         purpose: z.enum(['login', 'sudo']).default('login'),
+        /** For `sudo`: does not connect to the host, and keeps the password until it is needed. */
+        isOnDemand: z.boolean().optional(),
       }),
     )
     .output(hostViewSchema),

@@ -3,7 +3,7 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { incidentKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { auditEntrySchema } from './audit.ts';
-import { call } from './call.ts';
+import { awaitedClusterSchema, call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { membershipSchema, type Tenure } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
@@ -169,7 +169,7 @@ export function concerns(
 
 export const incidentCalls = {
   /** Newest first. Before answering, searches the nodes' recordings for periods that the engine did not observe. */
-  list: call.output(z.array(incidentSchema)),
+  list: call.input(awaitedClusterSchema).output(z.array(incidentSchema)),
   /** Newest first for each cluster. */
   unsearched: call.output(z.array(unsearchedSchema)),
   /** The known incidents, now and after each change. Read it with `wholes`. */

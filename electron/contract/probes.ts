@@ -1,11 +1,11 @@
 /** Calls about the probes of client ports. Their results are in a cluster's view, under `clients`. */
 import * as z from 'zod';
-import { call } from './call.ts';
+import { awaitedClusterSchema, call } from './call.ts';
 import { clusterIdSchema } from './model.ts';
 
 export const probeCalls = {
   /** Returns when the console's own probes have a result. That takes some seconds if a path has begun to fail. */
-  settle: call.output(z.object({})),
+  settle: call.input(awaitedClusterSchema).output(z.object({})),
   /** Stops watching the paths that are broken now, in the nodes and in this console. Returns their names. */
   unwatch: call.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ paths: z.array(z.string()) })),
 };

@@ -8,7 +8,7 @@ import type { Operations } from './state/operations/operations.ts';
 interface CallersParts {
   readonly operations: Operations;
   readonly prompts: Prompts;
-  readonly fleet: Pick<LiveFleet, 'logInAgain'>;
+  readonly fleet: Pick<LiveFleet, 'logInAgain' | 'monitorAll'>;
 }
 
 export class Callers {
@@ -27,6 +27,7 @@ export class Callers {
   /** Logins that were refused are tried again if the caller brings a person or another SSH agent. */
   admit(caller: Caller): void {
     presentCallers.add(caller);
+    if (!caller.isOnDemand) this.#parts.fleet.monitorAll();
     const agent = caller.environment['SSH_AUTH_SOCK'];
     if (caller.canAnswer || (agent && agent !== process.env['SSH_AUTH_SOCK']))
       onBehalfOf(caller, () => this.#parts.fleet.logInAgain());

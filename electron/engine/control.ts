@@ -178,8 +178,8 @@ export function composeControl(outside: Outside) {
     audit: auditHandlers(audit, () => auditCopies.readAll()),
   };
   /** Connects to the hosts that have nodes. Returns a function that stops watching them. */
-  const start = (): (() => void) => {
-    fleet.start();
+  const start = ({ isOnDemand = false } = {}): (() => void) => {
+    fleet.start({ isOnDemand });
     follower.start();
     const stopHolding = holdLeaders(shared);
     const stopSending = auditCopies.start();

@@ -72,6 +72,8 @@ export interface EngineOptions {
   /** The command or application that started the engine, as other commands show it. Default: `unknown`. */
   readonly startedAs?: string;
   readonly isDemo?: boolean;
+  /** Connects to a cluster's hosts only when a call needs one of them. Default: to all hosts with nodes, at once. */
+  readonly isOnDemand?: boolean;
   /** For tests: a different home folder and different SSH configuration files. */
   readonly sshWorld?: Partial<ConfigWorld>;
   /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_SECONDS. */
@@ -153,7 +155,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   });
   const { shared, data, faults, fleet, health } = control;
   const { operations, ledger } = shared;
-  const probes: PortProbes = new PortProbes(shared);
+  const probes: PortProbes = new PortProbes(shared, () => fleet.monitored());
   const gaps = new GapFiller(shared);
   const judging = { ...shared, incidents: new KeptIncidents(store), fleet, health };
   const drills = new Drills({ ...shared, faults });
@@ -161,8 +163,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const crashes = new CrashWatch(judging);
   const postMortems = new PostMortems({
     ...judging,
-    gather: (period) => probes.settle().then(() => gatherFacts(judging, period)),
+    gather: (period) => probes.settle(period.clusterId).then(() => gatherFacts(judging, period)),
     isReachable: (hostId) => agents.stateOf(hostId)?.kind === 'ready',
+    isMonitored: (clusterId) => fleet.monitored().some((one) => one.clusterId === clusterId),
   });
   const handlers = {
     ...control.handlers,
@@ -188,7 +191,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     health: healthHandlers({ health, hosts }),
     probes: probeHandlers({ ...shared, probes }),
     history: historyHandlers({ ...shared, gaps, historyPath, recordedFaults: (question) => ledger.recorded(question) }),
-    causes: causeHandlers({ ...judging, postMortems }, () => probes.settle()),
+    causes: causeHandlers({ ...judging, postMortems }, (clusterId) => probes.settle(clusterId)),
     incidents: incidentHandlers({ ...judging, watch, gaps }),
     bundles: bundleHandlers({ ...judging, watch, gaps }),
     clients: clientHandlers(shared),
@@ -200,7 +203,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   };
   const clusterFiles = clusterFileHandlers({ ...control.changing, world, calls: createRouterClient(handlers) });
   const router = createRouter({ ...handlers, clusterFiles });
-  const stopWatching = control.start();
+  const stopWatching = control.start(options);
   faults.commands.start();
   return {
     router,

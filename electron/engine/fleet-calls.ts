@@ -14,6 +14,7 @@ export function fleetHandlers({ fleet, store, follower }: { fleet: LiveFleet; st
       const { follow } = input ?? {};
       if (follow === undefined) return fleet.snapshot();
       const asked = store.listClusters().filter(({ clusterId, name }) => [null, clusterId, name].includes(follow));
+      for (const { clusterId } of asked) fleet.monitor(clusterId);
       const answers = await Promise.all(asked.map(({ clusterId }) => follower.follow(clusterId, { isForced: true })));
       return {
         ...fleet.snapshot(),

@@ -1,7 +1,7 @@
 /**
  * The current state of the fleet: the wanted hosts and clusters from the store, with what agents and connections
- * report. Keeps an agent on every host that has a node. Once a second it records history and ends what has reached its
- * deadline.
+ * report. Keeps an agent on every host of the monitored clusters. Once a second it records history and ends what has
+ * reached its deadline.
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
@@ -51,6 +51,8 @@ export class LiveFleet {
   readonly #trends = new Map<string, Trends>();
   /** Keyed by operation, oldest first. */
   readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'>>();
+  /** Clusters that no caller has needed yet. Their hosts are not connected, and their state is unknown. */
+  readonly #unmonitored = new Set<string>();
   readonly #stops: (() => void)[] = [];
   #tickedAtUnixMs: number | null = null;
   #slowUntilUnixMs = 0;
@@ -59,8 +61,8 @@ export class LiveFleet {
     this.#options = options;
   }
 
-  /** Connects to all hosts that have nodes, and starts watching them. */
-  start(): void {
+  /** Monitors all clusters. `isOnDemand`: monitors a cluster only once one of its hosts is contacted. */
+  start({ isOnDemand = false } = {}): void {
     const { store, hosts, agents, operations, observations, ledger, timeline, health } = this.#options;
     const changed = () => this.#changed();
     this.#noticeMembers();
@@ -70,6 +72,8 @@ export class LiveFleet {
         changed();
       }),
       hosts.onChange((hostId) => {
+        // An agent reports all nodes of its host, and a cluster can be judged only as a whole.
+        for (const { clusterId } of store.listMembersOnHost(hostId)) this.monitor(clusterId);
         this.#attachAgain(hostId);
         changed();
       }),
@@ -99,10 +103,27 @@ export class LiveFleet {
     );
     const second = setInterval(() => this.#everySecond(), SECOND_MS);
     this.#stops.push(() => clearInterval(second));
-    for (const host of store.listHosts()) this.#attach(host.hostId);
+    if (isOnDemand) for (const { clusterId } of store.listClusters()) this.#unmonitored.add(clusterId);
+    else for (const host of store.listHosts()) this.#attach(host.hostId);
+  }
+
+  /** Starts the agents on the cluster's hosts, unless it is monitored already. */
+  monitor(clusterId: string): void {
+    if (!this.#unmonitored.delete(clusterId)) return;
+    const { store, agents } = this.#options;
+    for (const { hostId } of store.listNodes(clusterId)) if (agents.stateOf(hostId) === null) this.#attach(hostId);
+  }
+
+  monitorAll(): void {
+    for (const clusterId of this.#unmonitored) this.monitor(clusterId);
+  }
+
+  monitored(): StoredCluster[] {
+    return this.#options.store.listClusters().filter(({ clusterId }) => !this.#unmonitored.has(clusterId));
   }
 
   stop(): void {
+    this.#unmonitored.clear();
     for (const stop of this.#stops.splice(0)) stop();
   }
 
@@ -211,7 +232,7 @@ export class LiveFleet {
         const seen = observations.host(hostId);
         if (seen) hosts.set(hostId, seen);
       }
-      const observedClusters = store.listClusters().map((cluster) => this.#observedOf(cluster));
+      const observedClusters = this.monitored().map((cluster) => this.#observedOf(cluster));
       const besides = (hostId: string) => ({
         ...health.figures(hostId),
         clockOffsetMs: agents.clockOffsetMs(hostId),

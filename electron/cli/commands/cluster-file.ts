@@ -64,7 +64,7 @@ export const clusterFileCommand = command('cluster file [cluster]', {
 
 export async function planFromFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngineToRead(given, async (client) => {
+  await withEngineToRead({ ...given, isOnDemand: true }, async (client) => {
     const plan = await planOf(client, file, given);
     const isRefused = plan.refusals.length > 0;
     const apply = applyCommand(plan, given, ['--plan', plan.hash ?? '']);
@@ -76,7 +76,7 @@ export async function planFromFile(given: FileOptions): Promise<void> {
 
 export async function applyFromFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngineAnew(given, async (client) => {
+  await withEngineAnew({ ...given, isOnDemand: true }, async (client) => {
     let plan = await planOf(client, file, given);
     checkPlan(plan);
     if (hasNothingToDo(plan)) return printResult(given, { changes: 0, plan }, () => describeFilePlan(plan));
@@ -177,7 +177,7 @@ export async function addHosts(
       if (reachability.state !== 'reachable') await client.hosts.remove({ hostId, confirmName: name });
     throw error;
   }
-  await provideSudoPassword(client, isOurs);
+  await provideSudoPassword(client, { isMeant: isOurs });
 }
 
 async function askAbout(client: EngineClient, host: HostView, waiting: readonly HostView[]): Promise<void> {

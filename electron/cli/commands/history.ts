@@ -12,10 +12,12 @@ import type { Period } from '../../contract/period.ts';
 import { auditColumns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';
 import { note, printResult, UsageError } from '../context.ts';
+import { clustersWith } from '../find.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { keptPeriodOf, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { printData } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { grid, table } from '../table.ts';
 
 const QUIET_MS = 3000;
@@ -60,11 +62,13 @@ export const historyCommands = [
       },
     },
     engine: 'reading',
+    isOnDemand: true,
     async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
       const period = source === 'own' ? keptPeriodOf(given) : periodOf(given);
       const catalogue = catalogueIn(await client.history.catalogue(), period);
       const { keys, leftOut } = keysOf(catalogue, of, metric?.match(/[^\s,]+/g) ?? null);
       if (leftOut !== null) note(`Skipped: ${leftOut}.`);
+      if (source === 'own') await connectFor(client, keys);
       const slow = setTimeout(() => source === 'own' && note("Reading the nodes' flight records…"), QUIET_MS);
       const batch = await client.history
         .query({ keys, ...period, maxPoints, mean, source, fillsGaps: true })
@@ -111,6 +115,12 @@ export const historyCommands = [
     },
   }),
 ];
+
+/** Connects to the clusters whose flight records can fill the gaps of these series. */
+async function connectFor(client: ReadingClient, keys: readonly string[]): Promise<void> {
+  const subjects = keys.flatMap((key) => key.split('/', 1));
+  await Promise.all(clustersWith(await client.fleet.get(), subjects).map((follow) => client.fleet.get({ follow })));
+}
 
 interface HistorySource {
   catalogue(): Promise<HistoryCatalogue>;

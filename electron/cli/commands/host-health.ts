@@ -20,7 +20,7 @@ import { command } from '../command.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { findHost } from '../find.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
-import { observedFleet } from '../observed.ts';
+import { observedFleet, observedHosts } from '../observed.ts';
 import type { ReadingClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
@@ -34,9 +34,10 @@ export const healthCommand = command('host health [hosts...]', {
   },
   engine: 'none',
   run(given) {
-    if (!given.acceptDrives) return withEngineToRead(given, (client) => printHealth(given, client));
+    const use = { ...given, isOnDemand: given.hosts.length > 0 };
+    if (!given.acceptDrives) return withEngineToRead(use, (client) => printHealth(given, client));
     if (given.hosts.length === 0) throw new UsageError('--accept-drives needs at least one host name');
-    return withEngine(given, (client) => printHealth(given, client, (hostId) => acceptDrives(client, hostId)));
+    return withEngine(use, (client) => printHealth(given, client, (hostId) => acceptDrives(client, hostId)));
   },
 });
 
@@ -45,7 +46,7 @@ async function printHealth(
   client: ReadingClient,
   before?: (hostId: string) => Promise<void>,
 ): Promise<void> {
-  const fleet = await observedFleet(client);
+  const fleet = await (given.hosts.length === 0 ? observedFleet(client) : observedHosts(client, given.hosts));
   const nameOf = ({ hostId }: HostHealthSummary) => fleet.hosts.find((one) => one.hostId === hostId)?.name ?? hostId;
   const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
   for (const hostId of hostIds) await before?.(hostId);

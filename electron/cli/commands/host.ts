@@ -6,13 +6,14 @@ import { type Labels, labelKeySchema, labelOf, readLabels, showLabels } from '..
 import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { Columns } from '../../contract/tables.ts';
+import { isSameInstallation } from '../../engine/state/computer/identity.ts';
 import { command, group } from '../command.ts';
 import { agree, notePlannedSteps, refuseOtherName } from '../consent.ts';
 import { note, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
 import { finish } from '../follow.ts';
 import type { Lines } from '../lines.ts';
-import { observedFleet } from '../observed.ts';
+import { observedFleet, observedHosts } from '../observed.ts';
 import { commaList, consentOptions, duration, whyOption, yesOption } from '../options.ts';
 import { table } from '../table.ts';
 
@@ -70,8 +71,9 @@ Only one host of a cluster can be in maintenance at a time.`,
       },
       ...whyOption,
     },
+    isOnDemand: true,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
-      const { hostId } = findHost(await observedFleet(client), given.host);
+      const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
       await notePlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
       await finish(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
     },
@@ -86,8 +88,9 @@ Only one host of a cluster can be in maintenance at a time.`,
       '--force': "end the maintenance even if the host's nodes have not caught up",
       ...whyOption,
     },
+    isOnDemand: true,
     async run({ force: isForced, wait: waitMs, why, ...given }, client) {
-      const { hostId } = findHost(await observedFleet(client), given.host);
+      const { hostId } = findHost(await observedHosts(client, [given.host]), given.host);
       await notePlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
       await finish(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
     },
@@ -114,8 +117,9 @@ Only one host of a cluster can be in maintenance at a time.`,
 After each reboot, the command waits for the host's nodes to catch up. It stops at the first
 failure. If you run the command again within a day, it continues where it stopped. The computer
 on which you run the command is never rebooted.`,
+    isOnDemand: true,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
-      const fleet = await observedFleet(client);
+      const fleet = await observedHosts(client, withOtherLogins((await client.fleet.get()).hosts, given.hosts));
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
       await notePlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
       await agree(given, { what: `This reboots ${listed(given.hosts)}, with everything that runs there.` });
@@ -155,6 +159,15 @@ on which you run the command is never rebooted.`,
     },
   }),
 ];
+
+/** A reboot also stops the nodes of other logins on the same machine. */
+function withOtherLogins(hosts: readonly HostView[], namesOrIds: readonly string[]): string[] {
+  const named = hosts.filter(({ hostId, name }) => namesOrIds.includes(hostId) || namesOrIds.includes(name));
+  const others = hosts.filter(
+    ({ facts }) => facts && named.some((one) => one.facts && isSameInstallation(one.facts, facts)),
+  );
+  return [...namesOrIds, ...others.map(({ hostId }) => hostId)];
+}
 
 /** Throws UsageError. */
 export function parseLabels(text: string): Labels {

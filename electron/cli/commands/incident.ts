@@ -2,6 +2,7 @@
 import { sayAuthor } from '../../contract/authors.ts';
 import type { Explanation } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
+import { wholes } from '../../contract/changes.ts';
 import {
   concerns,
   type Happenings,
@@ -18,10 +19,9 @@ import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command, group } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
-import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
 import { paragraphs } from '../lines.ts';
-import { observedCluster, observedFleet } from '../observed.ts';
+import { observedCluster, observedClusters } from '../observed.ts';
 import { accepted, clusterOption, milliseconds, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { table } from '../table.ts';
 import { detailsOf, section, summaryOf } from './incident-text.ts';
@@ -46,15 +46,15 @@ export const incidentCommands = [
     options: { '--cluster <name>': 'list only the incidents of this cluster and its hosts' },
     engine: 'reading',
     async run(given, client) {
-      const fleet = await observedFleet(client);
-      const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
-      const all = await client.incidents.list();
+      const clusters = await observedClusters(client, given.cluster);
+      const only = given.cluster === undefined ? undefined : clusters[0];
+      const all = await client.incidents.list({ clusterId: only?.clusterId });
       const incidents = all.filter((one) => !only || concerns(one, only.clusterId, only.nodes));
       const unsearched = (await client.incidents.unsearched()).filter(
         (one) => !only || one.clusterId === only.clusterId,
       );
       const gaps = unsearched.map(({ clusterId, fromUnixMs, toUnixMs, text }) => {
-        const name = fleet.clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
+        const name = clusters.find((one) => one.clusterId === clusterId)?.name ?? clusterId;
         return `  ${name}, ${formatZonedTime(fromUnixMs)} to ${formatZonedTime(toUnixMs)}: ${text}`;
       });
       printResult(given, { incidents, unsearched }, () =>
@@ -71,6 +71,7 @@ export const incidentCommands = [
   command('incident show <id>', {
     about: "show an incident's symptoms, cause, events, actions and notes",
     options: formOptions,
+    isOnDemand: true,
     prepare: refuseTwoForms,
     run: (given, client) => show(client, given.id, given),
   }),
@@ -86,7 +87,7 @@ export const incidentCommands = [
         return printResult(given, explanation, () =>
           given.markdown ? asMarkdown(explanation, name) : detailsOf(explanation),
         );
-      const incidents = (await client.incidents.list()).filter((one) => concerns(one, clusterId, nodes));
+      const incidents = (await client.incidents.list({ clusterId })).filter((one) => concerns(one, clusterId, nodes));
       printResult(given, explanation, () => summaryOf(explanation, incidents));
     },
   }),
@@ -152,10 +153,22 @@ export const incidentCommands = [
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
+/** Asks no host. undefined: the incident has no cluster, or no search has found it yet. */
+async function clusterOfIncident(client: EngineClient, id: string): Promise<string | undefined> {
+  const { clusters } = await client.fleet.get();
+  for await (const stored of wholes<Incident[]>(await client.incidents.changes())) {
+    const incident = stored.find(({ incidentId }) => String(incidentId) === id);
+    return incident && clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes))?.clusterId;
+  }
+  return undefined;
+}
+
 /** There is a `period` if recordings can tell its cause. Throws UsageError. */
 export async function findIncident(client: EngineClient, id: string) {
-  const { clusters, atUnixMs } = await observedFleet(client);
-  const known = await client.incidents.list();
+  const only = await clusterOfIncident(client, id);
+  const clusters = await observedClusters(client, only);
+  const { atUnixMs } = await client.fleet.get();
+  const known = await client.incidents.list({ clusterId: only });
   const incident = known.find(({ incidentId }) => String(incidentId) === id);
   if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: synod incident list`);
   const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));

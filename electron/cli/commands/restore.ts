@@ -79,6 +79,8 @@ With --name and --hosts, the backup is restored into a new cluster with a new ID
 certificates. For a new cluster, --bump-revision 0 keeps the backup's revision and history. If
 a restore into a new cluster is interrupted, "cluster create" can also resume it, and does not
 need the backup file.`,
+    // The archive is compared with what the nodes of any cluster report.
+    isOnDemand: false,
     prepare(given) {
       const target = targetOf(given);
       if (target === null && given.file === undefined)

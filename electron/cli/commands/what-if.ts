@@ -50,6 +50,7 @@ export const whatIfCommands = [
       ...variantsOption,
       '--seed <number>': { about: 'random seed for the simulation (default: 1)', parse: wholeNumber(0, MAX_SEED) },
     },
+    isOnDemand: true,
     async run({ seed = 1, ...given }, client) {
       const drill = await imitate(client, given.id);
       const { name: source, text, clusterId, speed } = drill;
@@ -65,6 +66,7 @@ export const whatIfCommands = [
       '--save': 'save the drill for "drill run" under the name incident-ID, instead of printing it',
       '--replace': 'overwrite an existing file or saved drill',
     },
+    isOnDemand: true,
     async run({ out, save, replace = false, ...given }, client) {
       const drill = await imitate(client, given.id);
       const { name, text } = drill;

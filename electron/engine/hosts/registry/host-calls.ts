@@ -20,11 +20,11 @@ export function hostHandlers(parts: HostActsParts) {
       await labelHost(parts, hostId, labels);
       return hostView(hostId);
     }),
-    provideSecret: os.provideSecret.handler(async ({ input: { hostId, secret, purpose } }) => {
+    provideSecret: os.provideSecret.handler(async ({ input: { hostId, secret, purpose, isOnDemand } }) => {
       if (purpose === 'login') await hosts.provideSecret(hostId, secret);
       else {
         await privileges.provide(hostId, secret);
-        await hosts.gather(hostId);
+        if (!isOnDemand || hosts.isReachable(hostId)) await hosts.gather(hostId);
       }
       return hostView(hostId);
     }),

@@ -32,7 +32,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
   // One after the other, which bounds the memory.
-  await parts.watch.catchUp();
+  await parts.watch.catchUp(clusterId);
   await parts.gaps.fill(clusterId, period);
   const found = await gatherFacts(parts, period);
   const named = request.keyNames ? found : withoutKeyNames(found);

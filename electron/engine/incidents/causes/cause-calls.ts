@@ -10,11 +10,11 @@ interface CauseCallParts extends CausesParts {
 }
 
 /** `settled` resolves when the console's probes have a result. */
-export function causeHandlers(parts: CauseCallParts, settled: () => Promise<void>) {
+export function causeHandlers(parts: CauseCallParts, settled: (clusterId: string) => Promise<void>) {
   return os.router({
     postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
-      await settled();
+      await settled(input.clusterId);
       return explain(await gatherFacts(parts, input), input.timeZone);
     }),
   });

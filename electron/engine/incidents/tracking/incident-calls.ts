@@ -22,8 +22,8 @@ export interface IncidentCallParts extends IncidentParts {
 export function incidentHandlers(parts: IncidentCallParts) {
   const { store, incidents, watch, gaps } = parts;
   return os.router({
-    list: os.list.handler(async () => {
-      await Promise.race([watch.catchUp(), pause(SEARCH_PATIENCE_MS, undefined, { ref: false })]);
+    list: os.list.handler(async ({ input }) => {
+      await Promise.race([watch.catchUp(input?.clusterId), pause(SEARCH_PATIENCE_MS, undefined, { ref: false })]);
       return incidents.list();
     }),
     unsearched: os.unsearched.handler(() => watch.unsearched()),

@@ -56,11 +56,12 @@ export class IncidentWatch {
     clearInterval(this.#timer);
   }
 
-  /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. */
-  async catchUp(): Promise<void> {
+  /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. `only`: the id of one cluster. */
+  async catchUp(only?: string): Promise<void> {
     const behind = this.#parts.fleet
       .snapshot()
-      .clusters.filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
+      .clusters.filter(({ clusterId }) => clusterId === (only ?? clusterId))
+      .filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
     await Promise.all(
       behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
     );

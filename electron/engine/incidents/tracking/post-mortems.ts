@@ -37,6 +37,8 @@ export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' |
   readonly incidents: Pick<IncidentParts['incidents'], 'list'>;
   readonly gather: (period: ClusterPeriod) => Promise<Facts>;
   readonly isReachable: (hostId: string) => boolean;
+  /** Incidents of other clusters are left for a later engine to store. Default: all are monitored. */
+  readonly isMonitored?: (clusterId: string | undefined) => boolean;
 }
 
 export class PostMortems {
@@ -97,11 +99,16 @@ export class PostMortems {
       if (this.#isClosed) return;
       if (endedAtUnixMs === null || clock() < (this.#retryAtUnixMs.get(incidentId) ?? 0) || !this.#isDue(incident))
         continue;
+      if (this.#parts.isMonitored?.(this.#clusterOf(incident)) === false) continue;
       // A crash loop changes its incident every few seconds.
       if (this.#bases.has(incidentId) && clock() < endedAtUnixMs + MARGIN_MS) continue;
       await this.#renew(incident).catch((err: unknown) => this.#warn(err));
       if (this.#isDue(incident)) this.#retryAtUnixMs.set(incidentId, clock() + RETRY_MS);
     }
+  }
+
+  #clusterOf({ clusterId, hostId }: Incident): string | undefined {
+    return clusterId ?? this.#parts.store.listMembersOnHost(hostId ?? '')[0]?.clusterId;
   }
 
   #isDue({ incidentId, beganAtUnixMs, endedAtUnixMs }: Incident): boolean {
@@ -122,7 +129,7 @@ export class PostMortems {
   async #read(incident: Incident): Promise<PostMortem | null> {
     const { store, incidents, gather, clock } = this.#parts;
     const { incidentId, beganAtUnixMs: fromUnixMs, endedAtUnixMs: toUnixMs } = incident;
-    const clusterId = incident.clusterId ?? store.listMembersOnHost(incident.hostId ?? '')[0]?.clusterId;
+    const clusterId = this.#clusterOf(incident);
     if (!hasCause(incident) || clusterId === undefined || store.getCluster(clusterId) === null) return null;
     const readAtUnixMs = clock();
     const gathered = await gather({ clusterId, ...periodAround(incident, readAtUnixMs, incidents.list()) });

@@ -29,7 +29,8 @@ it.for([
     agents: { call: () => new Promise((resolve) => setTimeout(resolve, roundTripMs)) },
   };
   vi.useFakeTimers();
-  const probes = new PortProbes(parts as unknown as LiveContext);
+  const context = parts as unknown as LiveContext;
+  const probes = new PortProbes(context, () => context.store.listClusters());
   onTestFinished(() => {
     probes.stop();
     silent.close();

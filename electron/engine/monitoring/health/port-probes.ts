@@ -18,7 +18,7 @@ import {
   probeTimeoutMs,
 } from '../../../../cluster-node/shared/contract/clients/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../../../cluster-node/shared/formats/probe-call.ts';
-import type { StoredMember } from '../../state/store/records.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { LiveContext } from '../live/context.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
 import { noteBrokenPaths } from './broken-paths.ts';
@@ -36,22 +36,25 @@ const RELAYED_RETRY_MS = 10_000;
 
 export class PortProbes {
   readonly #parts: LiveContext;
+  readonly #monitored: () => readonly StoredCluster[];
   readonly #probers = new Map<string, Prober>();
   readonly #relayed = new Map<string, Prober>();
   readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
-  readonly #sockets = new Set<tls.TLSSocket>();
+  /** The probes that are under way, each with the id of its cluster. */
+  readonly #sockets = new Map<tls.TLSSocket, string>();
   readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
   readonly #stopped = new AbortController();
   #lookedAtMs = 0;
 
-  constructor(parts: LiveContext) {
+  constructor(parts: LiveContext, monitored: () => readonly StoredCluster[]) {
+    this.#monitored = monitored;
     this.#parts = parts;
   }
 
   stop(): void {
     this.#stopped.abort();
     clearInterval(this.#timer);
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.keys()) socket.destroy();
   }
 
   paths(clusterId: string): ConsolePath[] {
@@ -62,15 +65,19 @@ export class PortProbes {
     });
   }
 
-  /** Resolves when the paths to the nodes that have reported have a result. An engine that has just started has none. */
-  async settle(): Promise<void> {
+  /**
+   * Resolves when the paths to the nodes that have reported have a result. An engine that has just started has none.
+   * `only`: the id of one cluster.
+   */
+  async settle(only?: string): Promise<void> {
     const startedAtMs = performance.now();
     while (!this.#stopped.signal.aborted) {
       this.#look();
       const waitedMs = performance.now() - startedAtMs;
-      const isOpen = ({ isInDoubt }: Prober) =>
-        (isInDoubt && waitedMs < SETTLE_MS) || (this.#sockets.size > 0 && waitedMs < FIRST_PROBE_MS);
-      if (![...this.#probers.values()].some(isOpen)) return;
+      const isOpen = (clusterId: string) =>
+        (this.#probers.get(clusterId)?.isInDoubt && waitedMs < SETTLE_MS) ||
+        ([...this.#sockets.values()].includes(clusterId) && waitedMs < FIRST_PROBE_MS);
+      if (!(only === undefined ? [...this.#probers.keys()] : [only]).some(isOpen)) return;
       await sleep(Math.max(SETTLE_STEP_MS, waitedMs / 20));
     }
   }
@@ -87,7 +94,7 @@ export class PortProbes {
     const isNew = (intervalMs: number) => Math.floor(nowMs / intervalMs) !== Math.floor(beforeMs / intervalMs);
     const isNewTurn = isNew(PROBE_INTERVAL_MS);
     try {
-      const clusterIds = store.listClusters().map(({ clusterId }) => clusterId);
+      const clusterIds = this.#monitored().map(({ clusterId }) => clusterId);
       for (const kept of [this.#probers, this.#relayed, this.#contexts])
         for (const known of kept.keys()) if (!clusterIds.includes(known)) kept.delete(known);
       for (const clusterId of clusterIds) {
@@ -198,7 +205,7 @@ export class PortProbes {
       servername: PROBE_SERVER_NAME,
       checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate),
     });
-    this.#sockets.add(socket);
+    this.#sockets.set(socket, clusterId);
     const result = await probeOver(socket, { isTls: true, timeoutMs });
     this.#sockets.delete(socket);
     return this.#stopped.signal.aborted ? null : result;

@@ -16,7 +16,7 @@ interface ProbeCallParts extends LiveContext {
 
 export function probeHandlers(parts: ProbeCallParts) {
   return os.router({
-    settle: os.settle.handler(() => parts.probes.settle().then(() => ({}))),
+    settle: os.settle.handler(({ input }) => parts.probes.settle(input?.clusterId).then(() => ({}))),
     unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
       const { name: cluster } = parts.nodes.status(clusterId).cluster;
       const act = { kind: 'portsUnwatch', title: `Stop monitoring the closed client ports of ${cluster}`, cluster };
@@ -27,7 +27,7 @@ export function probeHandlers(parts: ProbeCallParts) {
 }
 
 async function unwatch({ probes, agents, nodes }: ProbeCallParts, clusterId: string): Promise<string[]> {
-  await probes.settle();
+  await probes.settle(clusterId);
   const now = nodes.status(clusterId);
   const nameOf = namesIn(now);
   const named = (from: number, slots: readonly number[]) =>

@@ -10,6 +10,8 @@ export const callerSchema = z.object({
   isConsole: z.boolean(),
   /** A person is there to answer questions. */
   canAnswer: z.boolean(),
+  /** It needs only the clusters that its calls name. Otherwise the engine monitors the whole fleet. */
+  isOnDemand: z.boolean().optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
 export type Caller = z.infer<typeof callerSchema>;
