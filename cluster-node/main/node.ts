@@ -133,7 +133,7 @@ export class SynodNode {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
         else if ('sharing' in call) this.#sharing.onReport(from, call.sharing);
-        else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
+        else if ('leaseAges' in call || 'leaseGrace' in call) this.#port.leases.hear(call);
         else if ('grantors' in call) this.#port.grantors.hear(from, call.grantors);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);

@@ -19,6 +19,8 @@ import { etcdErrors } from '../../kv/errors.ts';
 import { addressOf } from '../net/address.ts';
 import { ClientFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
+import { HandshakeQueue } from '../net/handshake-queue.ts';
+import { listenOn } from '../net/listen.ts';
 import { Newcomers } from '../net/newcomers.ts';
 import { admission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
@@ -80,6 +82,13 @@ const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
 const MAX_TIMEOUT_MS = 7000;
 /** A client whose host has died sends nothing, so the kernel probes it after a minute of silence. */
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
+/** A client that finds the kernel's queue full retries only after seconds. The kernel lowers this to net.core.somaxconn. */
+const LISTEN_BACKLOG = 65_535;
+/**
+ * As in etcd: a post-quantum key exchange if the client supports one, and otherwise the group for which it has sent a key.
+ * A host's OpenSSL configuration may prefer P-384, which adds a round trip and doubles the cost of a handshake.
+ */
+const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:?SecP384r1MLKEM1024/?X25519:P-256:P-384:P-521';
 /** More parts wait for the end of a connection than Node expects. */
 const MAX_SOCKET_LISTENERS = 20;
 /** Number of checks for stalled streams within `stalledMs`. */
@@ -193,7 +202,7 @@ export function createClientServer(
     const connection = openConnections.add(socket);
     if (connection.isWithinShare)
       return { connection, callerOf: callersOn(socket, { port, tokens }), beginCall: countOn(connection, socket) };
-    onRefused(addressOf(socket), 'overLimit');
+    onOverLimit(addressOf(socket));
     socket.destroy();
     return null;
   };
@@ -217,6 +226,10 @@ export function createClientServer(
     socket.on('close', () => connections.delete(connection));
   };
   const onRefused: OnRefused = (...refusal) => meter.onHandshakeRefused(...refusal);
+  const onOverLimit = (address: string) => {
+    onRefused(address, 'overLimit');
+    port.onOverload();
+  };
   let answerReport = (socket: TLSSocket): void => void socket.destroy();
   const onReport = (socket: TLSSocket) => answerReport(socket);
   const onHttp1 = (socket: Socket) => {
@@ -234,11 +247,18 @@ export function createClientServer(
     },
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
-  server.on('connection', (socket) => {
+  const handshakes = new HandshakeQueue({
+    start: (socket) => server.emit('connection', socket),
+    onOverload: () => port.onOverload(),
+    nowMs: () => performance.now(),
+  });
+  const listener = createServer({ ...socketOptions, pauseOnConnect: true }, (socket) => {
     meter.connections += 1;
     socket.on('close', () => (meter.connections -= 1));
+    handshakes.add(socket);
   });
-  server.maxConnections = bounds.connections;
+  listener.on('drop', (remote) => onOverLimit(addressOf(remote ?? {})));
+  listener.maxConnections = bounds.connections;
   let local: Server | null = null;
   const rounds = setInterval(() => {
     if (isInService(port)) openConversations.look(hasLeader());
@@ -247,19 +267,14 @@ export function createClientServer(
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
   }, bounds.stalledMs / STALL_ROUNDS).unref();
   return {
-    listener: server,
+    listener,
     filter,
     sharing,
     onReportAsked: (answer) => (answerReport = answer),
-    listen: (address) =>
-      new Promise((resolve, reject) => {
-        server.once('error', reject);
-        server.listen(address, () => {
-          server.off('error', reject);
-          server.on('error', () => {});
-          resolve((server.address() as AddressInfo).port);
-        });
-      }),
+    listen: async (address) => {
+      await listenOn(listener, address, LISTEN_BACKLOG);
+      return (listener.address() as AddressInfo).port;
+    },
     listenLocally: async (path) => {
       local = await listenLocally(path, (socket) =>
         readPreface(socket, { isHttp2: () => onHttp2(socket), isOther: () => socket.destroy() }),
@@ -268,8 +283,9 @@ export function createClientServer(
     close: (graceMs = 1000) =>
       new Promise((resolve) => {
         clearInterval(rounds);
-        server.close(() => resolve());
+        listener.close(() => resolve());
         local?.close();
+        handshakes.clear();
         newcomers.clear();
         sharing.gate.close();
         plain.close();
@@ -289,7 +305,7 @@ interface Spoken {
 
 /**
  * Hands over a socket once the client is authenticated and its protocol is known. Over TLS, that must be the negotiated
- * protocol.
+ * protocol. This server does not listen: it is given paused sockets as `connection` events.
  */
 function createSocketServer(
   tlsTexts: ClientTls | null,
@@ -310,15 +326,16 @@ function createSocketServer(
       isOther: () => (agreed === 'h2' ? refuse() : onHttp1(socket)),
     });
   };
-  if (!tlsTexts) return createServer(socketOptions, (socket) => onSocket(socket, null));
+  if (!tlsTexts) return createServer((socket) => onSocket(socket.resume(), null));
   const options = {
     requestCert: true,
     rejectUnauthorized: true,
     minVersion: 'TLSv1.2',
+    ecdhCurve: KEY_EXCHANGE_GROUPS,
     ALPNProtocols: ['h2', 'http/1.1', REPORT_PROTOCOL],
   } as const;
   const admits = admission(tlsTexts, onRefused);
-  return createTlsServer(tlsTexts, { ...options, ...socketOptions }, (socket) => {
+  return createTlsServer(tlsTexts, options, (socket) => {
     if (!admits(socket)) return;
     if (socket.alpnProtocol === REPORT_PROTOCOL) return onReport(socket);
     // A client that negotiates no protocol speaks HTTP/1.1.

@@ -125,6 +125,8 @@ export interface NodePort {
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   /** A client reads without that barrier, so this node should learn of decisions without delay. */
   onLocalRead(): void;
+  /** New connections wait long or are refused, so holders of leases may be unable to renew them. */
+  onOverload(): void;
   status(): {
     readonly believedLeader: MemberSlot;
     readonly decidedUpTo: Slot;

@@ -19,7 +19,6 @@ export function watchHandshakes(
   server: Server,
   { onRefused, wasTurnedAway }: { readonly onRefused: OnRefused; readonly wasTurnedAway: (raw: Socket) => boolean },
 ): void {
-  server.on('drop', (remote) => onRefused(addressOf(remote ?? {}), 'overLimit'));
   server.on('tlsClientError', ({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket) => {
     // The TLS socket is closed by now and has forgotten its address. The socket under it has not.
     const under: unknown = Reflect.get(socket, '_parent');

@@ -100,3 +100,14 @@ test('short messages cause a rest only when many come in one turn of the event l
   for (let count = 0; count < 20; count++, pass(0)) expect(isHeard()).toBe(true);
   expect(Array.from({ length: 5 }, isHeard)).toEqual([true, true, true, true, false]);
 });
+
+test('messages keep their share of the time while other work makes the event loop slow', () => {
+  const endless = talker(Infinity, 0.125);
+  new Turns(new TalkTime()).ask(endless);
+  for (let count = 0; count < 100; count++) {
+    nowMs += 20;
+    vi.advanceTimersToNextTimer();
+  }
+  expect((endless.heard * 0.125) / nowMs).toBeGreaterThan(0.2);
+  expect((endless.heard * 0.125) / nowMs).toBeLessThan(0.35);
+});

@@ -58,10 +58,13 @@ export class TalkTime implements Listener {
   #isResting = false;
 
   ask(talker: Talker): void {
-    if (this.#isResting) return;
+    if (!this.#isResting) this.#serve(talker, 1);
+  }
+
+  #serve(talker: Talker, turns: number): void {
     const beganMs = performance.now();
     if (this.#heardMs === 0) setImmediate(() => (this.#heardMs = 0));
-    talker.hear(beganMs + TURN_MS);
+    for (let served = 0; served < turns; served++) if (!talker.hear(performance.now() + TURN_MS)) break;
     this.#heardMs += performance.now() - beganMs;
     if (this.#heardMs >= TURN_MS) this.#rest(talker);
   }
@@ -70,9 +73,12 @@ export class TalkTime implements Listener {
     this.#isResting = true;
     const restMs = Math.min(this.#heardMs * REST, MAX_REST_MS);
     this.#heardMs = 0;
+    const dueAtMs = performance.now() + restMs;
     setTimeout(() => {
       this.#isResting = false;
-      this.ask(talker);
+      // Without making up for a longer rest, lease renewals would starve behind other work, such as handshakes.
+      const lateMs = Math.min(performance.now() - dueAtMs, MAX_REST_MS);
+      this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * TURN_MS))));
     }, restMs);
   }
 }

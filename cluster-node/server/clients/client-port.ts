@@ -112,7 +112,7 @@ export class ClientPort implements NodePort {
     this.leases = new LeaseWarden(this, {
       ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
       leads: this.#leads,
-      tellPeers: (leaseAges) => this.#tellPeers({ leaseAges }),
+      tellPeers: (call) => this.#tellPeers(call),
     });
     this.stamper = new Stamper(this, {
       isWanted: parts.config.recordChanges ?? false,
@@ -292,6 +292,10 @@ export class ClientPort implements NodePort {
 
   onLocalRead(): void {
     this.#localReaders.onRead();
+  }
+
+  onOverload(): void {
+    this.leases.onOverload();
   }
 
   status() {

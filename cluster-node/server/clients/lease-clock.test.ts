@@ -118,3 +118,13 @@ test('many leases are looked at bit by bit, and each of them in its turn', () =>
   expect(found).toHaveLength(5000);
   expect(found[0]).toBeGreaterThanOrEqual(1000);
 });
+
+test('after an overload, holders have five seconds to get through', () => {
+  const [clock, leases] = [new LeaseClock(), leasesOf(15, 60)];
+  ends(clock, leases, { from: 0, to: 14_000 });
+  clock.beginGrace();
+  expect(ends(clock, leases, { from: 14_250, to: 90_000 })).toEqual([
+    [19_000, 15n],
+    [60_000, 60n],
+  ]);
+});

@@ -12,9 +12,9 @@ import { SlotTimes } from './slot-times.ts';
 const LEASE_TIMES = {
   /** From the start of one pass over all leases to the start of the next. */
   passMs: 250,
-  /** After a change of leader, a holder has this long to reconnect, or its lease's time if that is less. */
+  /** After a change of leader or an overload, a holder has this long to reconnect, or its lease's time if that is less. */
   graceMs: 5000,
-  /** All changes of leader together extend a lease by at most its own time, within these bounds. */
+  /** All grace periods together extend a lease by at most its own time, within these bounds. */
   extensionMs: { min: 3000, max: 10_000 },
 };
 export type LeaseTimes = typeof LEASE_TIMES;
@@ -31,7 +31,8 @@ export class LeaseClock {
   #calledAtMs = 0;
   /** Time that leases are measured by. */
   #timeMs = 0;
-  #leader = { ballot: 0, sinceMs: 0 };
+  #ballot: Ballot = 0;
+  #graceBeganMs = 0;
   #passBeganMs = Number.NEGATIVE_INFINITY;
   #leases: Pick<Leases, 'all'> | null = null;
   /** Leases still to be checked in this pass. */
@@ -48,9 +49,10 @@ export class LeaseClock {
 
   /** Returns some of the leases that have expired. Call this often. `ballot` is the leader's, or 0; `nowMs` is monotonic. */
   look(leases: Pick<Leases, 'all'>, ballot: Ballot, nowMs: number): LeaseEnd[] {
-    if (ballot !== 0 && this.#leader.ballot !== 0) this.#timeMs += Math.min(nowMs - this.#calledAtMs, MAX_STEP_MS);
+    if (ballot !== 0 && this.#ballot !== 0) this.#timeMs += Math.min(nowMs - this.#calledAtMs, MAX_STEP_MS);
     this.#calledAtMs = nowMs;
-    if (ballot !== this.#leader.ballot) this.#leader = { ballot, sinceMs: this.#timeMs };
+    if (ballot !== this.#ballot) this.beginGrace();
+    this.#ballot = ballot;
     if (this.#heard.length > 0) this.#mark(this.#heard.splice(0));
     if (leases !== this.#leases || (this.#rest === null && this.#timeMs >= this.#passBeganMs + this.#times.passMs)) {
       this.#passBeganMs = this.#timeMs;
@@ -59,6 +61,11 @@ export class LeaseClock {
       this.#oldestInPass = Number.POSITIVE_INFINITY;
     }
     return this.#lookOn();
+  }
+
+  /** Holders may have been unable to get through until now. */
+  beginGrace(): void {
+    this.#graceBeganMs = this.#timeMs;
   }
 
   /** For the other nodes. Empty if there are no leases. */
@@ -114,6 +121,6 @@ export class LeaseClock {
     const ttlMs = ttl * 1000;
     const dueAtMs = sinceMs + ttlMs;
     const latestMs = dueAtMs + Math.min(extensionMs.max, Math.max(extensionMs.min, ttlMs));
-    return Math.max(dueAtMs, Math.min(latestMs, this.#leader.sinceMs + Math.min(graceMs, ttlMs)));
+    return Math.max(dueAtMs, Math.min(latestMs, this.#graceBeganMs + Math.min(graceMs, ttlMs)));
   }
 }

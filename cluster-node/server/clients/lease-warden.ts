@@ -2,17 +2,19 @@
 import { expiryNote } from '../api/conflicts.ts';
 import type { NodePort } from '../api/port.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
-import type { SlotAges } from '../../shared/contract/calls/member-call.ts';
+import type { LeaseCall } from '../../shared/contract/calls/member-call.ts';
 import { LeaseClock } from './lease-clock.ts';
 
 const PROPOSAL_MS = 5000;
 const TELL_EVERY_MS = 1000;
+/** Well below the grace period of the shortest lease, which is a second. */
+const ANNOUNCE_OVERLOAD_EVERY_MS = 250;
 
 interface WardenParts {
   /** The leader's ballot; 0 while the time of leases must not pass. */
   readonly ballot: () => Ballot;
   readonly leads: () => boolean;
-  readonly tellPeers: (ages: SlotAges) => void;
+  readonly tellPeers: (call: LeaseCall) => void;
 }
 
 export class LeaseWarden {
@@ -21,10 +23,23 @@ export class LeaseWarden {
   readonly #parts: WardenParts;
   #isProposing = false;
   #toldAtMs = Number.NEGATIVE_INFINITY;
+  #isOverloaded = false;
+  #announcedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(port: Pick<NodePort, 'machine' | 'meter' | 'propose'>, parts: WardenParts) {
     this.#parts = parts;
     this.#port = port;
+  }
+
+  /** Clients cannot get through to this node. It cannot know which leases they hold, so all get a grace period. */
+  onOverload(): void {
+    this.#isOverloaded = true;
+    this.clock.beginGrace();
+  }
+
+  hear(call: LeaseCall): void {
+    if ('leaseAges' in call) this.clock.hear(call.leaseAges);
+    else this.clock.beginGrace();
   }
 
   /** Call this often; `nowMs` is monotonic. */
@@ -34,7 +49,12 @@ export class LeaseWarden {
     const ended = this.clock.look(leases, ballot(), nowMs);
     if (leases.size > 0 && nowMs - this.#toldAtMs >= TELL_EVERY_MS) {
       this.#toldAtMs = nowMs;
-      tellPeers(this.clock.ages());
+      tellPeers({ leaseAges: this.clock.ages() });
+    }
+    if (this.#isOverloaded && nowMs - this.#announcedAtMs >= ANNOUNCE_OVERLOAD_EVERY_MS) {
+      this.#isOverloaded = false;
+      this.#announcedAtMs = nowMs;
+      tellPeers({ leaseGrace: true });
     }
     if (ended.length === 0 || this.#isProposing || !leads()) return;
     this.#isProposing = true;

@@ -7,10 +7,14 @@ export class ListenError extends Error {
   override readonly name = 'ListenError';
 }
 
-export function listenOn(server: Server, { host, port }: { host: string; port: number }): Promise<void> {
+export function listenOn(
+  server: Server,
+  { host, port }: { host: string; port: number },
+  backlog?: number,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ host, port }, () => {
+    server.listen({ host, port, backlog }, () => {
       server.off('error', reject);
       // A connection that could not be accepted, as for lack of a descriptor, must not end the process.
       server.on('error', () => {});

@@ -31,10 +31,17 @@ export type ChangeCall = z.infer<typeof changeCallSchema>;
 const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
 export type SlotAges = z.infer<typeof slotAgesSchema>;
 
+const leaseCallSchema = z.union([
+  z.object({ leaseAges: slotAgesSchema }),
+  /** Clients cannot get through to the sender, because it is overloaded. */
+  z.object({ leaseGrace: z.literal(true) }),
+]);
+export type LeaseCall = z.infer<typeof leaseCallSchema>;
+
 /** A node ignores calls that it does not know. */
 const memberCallSchema = z.union([
   z.object({ log: logReportSchema }),
-  z.object({ leaseAges: slotAgesSchema }),
+  ...leaseCallSchema.options,
   z.object({ grantors: grantorCallSchema }),
   /** The sender's time of day. */
   z.object({

@@ -199,7 +199,7 @@ export class Wiring {
       onMessage: (from, message) => this.#submit({ kind: 'message', from, message }),
       onCall: (from, call) => {
         if ('maintenance' in call) this.turns.hear(from, call.maintenance);
-        else if ('leaseAges' in call) this.port.leases.clock.hear(call.leaseAges);
+        else if ('leaseAges' in call || 'leaseGrace' in call) this.port.leases.hear(call);
         else if ('grantors' in call) this.port.grantors.hear(from, call.grantors);
         else if ('unixMs' in call) this.port.stamper.hear(from, call.unixMs);
         else if ('siteNote' in call || 'chosenLeader' in call) this.placement.onCall(from, call);

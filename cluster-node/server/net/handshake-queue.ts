@@ -1,0 +1,63 @@
+/**
+ * Starts the handshakes of accepted connections in small batches, and serves established connections in between.
+ *
+ * Node accepts one connection per iteration of its event loop. If each iteration also ran a handshake, a crowd of clients
+ * would wait unseen in the kernel, and each client's first writes would need consensus rounds of their own. So while
+ * connections keep arriving, the queue mostly accepts, which is cheap.
+ */
+import type { Socket } from 'node:net';
+
+export const BATCH_SIZE = 8;
+/** Iterations of the event loop from one batch to the next. */
+export const BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
+/** Queued connections are not authenticated, so they must not use up the limit on connections. */
+export const MAX_QUEUED = 512;
+/** A connection that has waited this long shows that the node is overloaded. */
+const OVERLOAD_MS = 250;
+
+interface HandshakeQueueParts<Connection> {
+  readonly start: (connection: Connection) => void;
+  readonly onOverload: () => void;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+}
+
+export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> {
+  readonly #parts: HandshakeQueueParts<Connection>;
+  readonly #queued: { readonly connection: Connection; readonly sinceMs: number }[] = [];
+  #isPacing = false;
+  #hasAccepted = false;
+
+  constructor(parts: HandshakeQueueParts<Connection>) {
+    this.#parts = parts;
+  }
+
+  /** A connection that arrives alone starts at once. */
+  add(connection: Connection): void {
+    this.#queued.push({ connection, sinceMs: this.#parts.nowMs() });
+    this.#hasAccepted = true;
+    if (!this.#isPacing) this.#startBatch();
+  }
+
+  /** Closes the queued connections. */
+  clear(): void {
+    for (const { connection } of this.#queued.splice(0)) connection.destroy();
+  }
+
+  #startBatch(): void {
+    const batch = this.#queued.splice(0, BATCH_SIZE);
+    this.#isPacing = batch.length > 0;
+    if (this.#isPacing) setImmediate(() => this.#afterIteration(1));
+    for (const { connection } of batch) this.#parts.start(connection);
+  }
+
+  #afterIteration(sinceBatch: number): void {
+    const { nowMs, onOverload } = this.#parts;
+    const [oldest] = this.#queued;
+    if (oldest !== undefined && nowMs() - oldest.sinceMs >= OVERLOAD_MS) onOverload();
+    const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED;
+    this.#hasAccepted = false;
+    if (sinceBatch >= BATCH_INTERVAL[isAccepting ? 'whileAccepting' : 'usual']) this.#startBatch();
+    else setImmediate(() => this.#afterIteration(sinceBatch + 1));
+  }
+}

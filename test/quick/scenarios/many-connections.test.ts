@@ -1,0 +1,68 @@
+/** What new connections cost at a real client port. */
+import { once } from 'node:events';
+import net from 'node:net';
+import tls from 'node:tls';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createClientServer, defaultClientBounds } from '../../../cluster-node/server/api/client-server.ts';
+import { PREFACE } from '../../../cluster-node/server/api/http2/wire.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  userLeaf,
+} from '../../../electron/engine/state/certificates/certificates.ts';
+import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
+
+const host = '127.0.0.1';
+const authority = await createAuthority('c-aaaaaaaa', Date.now());
+const own = await issue(authority, clientApiLeaf('n-aaaaaaaa', host), Date.now());
+const user = await issue(authority, userLeaf('app'), Date.now());
+const ca = authority.certificate;
+
+async function serve(bounds = defaultClientBounds) {
+  const node = new SingleMachinePort();
+  const server = createClientServer(node, { ca, cert: own.certificate, key: own.key }, bounds);
+  onTestFinished(() => server.close(0));
+  const port = await server.listen({ host, port: 0 });
+  async function connect(ecdhCurve = 'X25519') {
+    const socket = tls.connect({
+      host,
+      port,
+      ca,
+      cert: user.certificate,
+      key: user.key,
+      ecdhCurve,
+      ALPNProtocols: ['h2'],
+    });
+    onTestFinished(() => void socket.destroy());
+    socket.on('error', () => {}).write(PREFACE);
+    await once(socket, 'data');
+    return socket;
+  }
+  return { node, port, connect };
+}
+
+it.each([
+  ['X25519:P-256:P-384', 'X25519'],
+  ['P-256:X25519:P-384', 'prime256v1'],
+  ['P-384:X25519', 'secp384r1'],
+])('uses the key that a client with the groups %s has sent first', async (groups, name) => {
+  const { connect } = await serve();
+  expect((await connect(groups)).getEphemeralKeyInfo()).toMatchObject({ name });
+});
+
+it('accepts a whole crowd before the second handshake, and then serves all', async () => {
+  const { node, connect } = await serve();
+  const accepted = await Promise.all(Array.from({ length: 40 }, () => connect().then(() => node.meter.connections)));
+  expect(accepted.filter((count) => count < 40).length).toBeLessThanOrEqual(1);
+});
+
+it('reports an overload when it refuses a connection for lack of room', async () => {
+  const { node, port, connect } = await serve({ ...defaultClientBounds, connections: 2 });
+  const onOverload = vi.spyOn(node, 'onOverload');
+  await connect();
+  expect(onOverload).not.toHaveBeenCalled();
+  const more = [1, 2].map(() => net.connect({ host, port }).on('error', () => {}));
+  await Promise.race(more.map((socket) => once(socket.resume(), 'close')));
+  expect(onOverload).toHaveBeenCalled();
+});
