@@ -6,7 +6,20 @@ const onClient = ({ step, demand, limit }: Details) =>
   step ?? (limit === undefined ? adviceOnDemand(demand) : adviceOnLimit(limit));
 
 export const clientCauses = {
-  clientsLoad: { title: 'Client load', brief: () => 'heavy load from clients', advice: onClient },
+  clientsLoad: {
+    title: 'Client load',
+    brief: () => 'heavy load from clients',
+    symptomOf: ['connectionStorm'],
+    advice: onClient,
+  },
+  connectionStorm: {
+    title: 'Many clients connected at once',
+    brief: () => 'many clients connected at once',
+    advice: () => [
+      'Make each process share one connection, and start clients and restart nodes gradually. If leases expired, raise their TTL.',
+      ['showClients'],
+    ],
+  },
   quotaReached: {
     title: 'Quota reached',
     brief: () => 'quota reached',

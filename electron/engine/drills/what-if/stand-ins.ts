@@ -134,6 +134,7 @@ const whileUp: Readonly<Partial<Record<CauseName, Rule>>> = {
     return target === undefined ? 'The records show no new leader.' : [step(found, 'failover', { target })];
   },
   clientsLoad: () => 'The client requests are not recorded. Add a "load", or run your clients during the drill.',
+  connectionStorm: () => 'Drills do not open many connections. Run your clients during the drill.',
   memoryPressure: () => 'Drills cannot create memory pressure. A "pause" or "starved cpu" has a similar effect.',
   clockStepped: () => "Drills cannot change a host's clock.",
 };

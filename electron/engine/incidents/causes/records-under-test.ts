@@ -40,6 +40,7 @@ function healthy(memberSlot: number): NodeRecording {
     okCalls: 10,
     limitedCalls: 0,
     servedClients: 1,
+    connections: 1,
     sentBytes: 900,
     receivedBytes: 900,
     isMemoryShort: 0,

@@ -13,6 +13,7 @@ import { clientRules } from './rules/client-trouble.ts';
 import { clientsLoad } from './rules/clients-load.ts';
 import { clientsUnauthorized } from './rules/clients-unauthorized.ts';
 import { clockStepped } from './rules/clock-stepped.ts';
+import { connectionStorm } from './rules/connection-storm.ts';
 import { cpuStarved } from './rules/cpu-starved.ts';
 import { diskFull } from './rules/disk-full.ts';
 import { failover } from './rules/failover.ts';
@@ -50,6 +51,7 @@ const rules: Readonly<Record<CauseName, Cause>> = {
   linkCut,
   linkLossy,
   linkSlow,
+  connectionStorm,
   cpuStarved,
   clientsLoad,
   snapshot,

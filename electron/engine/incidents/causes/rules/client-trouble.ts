@@ -39,6 +39,7 @@ interface Trouble {
 /** A slow cluster also makes clients collide, give up and lose leases. */
 const SLOW_CLUSTER = [
   'majorityGone',
+  'connectionStorm',
   'slowDisk',
   'paused',
   'memoryPressure',

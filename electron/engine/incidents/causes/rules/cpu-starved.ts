@@ -108,6 +108,9 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       ),
     ],
     details: { isHostShort: isStolen },
-    symptomOf: standsOut(facts, episode, deniedMs) ? ownLoad : ['snapshot', 'clientsLoad'],
+    symptomOf: [
+      ...(isStolen ? [] : (['connectionStorm'] as const)),
+      ...(standsOut(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),
+    ],
   };
 }

@@ -81,5 +81,5 @@ const busy = (node: NodeFacts) => ({
   text: 'was busy with one task',
   subject: { name: node.name, plural: 'were each busy with one task' },
   details: { isBusy: true },
-  symptomOf: [...SHORTAGES, 'snapshot', 'catchUp', 'clientsLoad'] as const,
+  symptomOf: [...SHORTAGES, 'snapshot', 'catchUp', 'connectionStorm', 'clientsLoad'] as const,
 });
