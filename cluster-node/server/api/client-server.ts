@@ -121,7 +121,8 @@ export const defaultClientBounds: ClientBounds = {
   stalledMs: 10_000,
   connections: DEFAULT_CONNECTIONS,
   newcomers: 1024,
-  newcomerMs: 5000,
+  // As long as gRPC's clients wait. Closing the handshakes of a slow crowd would only make it repeat them.
+  newcomerMs: 20_000,
   progressMs: DEFAULT_WATCH_PROGRESS_MS,
   maxTxnOps: DEFAULT_TXN_OPS,
   maxRequestBytes: DEFAULT_REQUEST_BYTES,
@@ -176,7 +177,11 @@ export function createClientServer(
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([
       ...watchMethods(port, bounds.progressMs, (counted, create) => sharing.gate.delaysWatch(counted, create)),
-      ...keepAliveMethods(port, (client) => !sharing.limits.admits(client), sharing.paceRenewal.bind(sharing)),
+      ...keepAliveMethods(port, {
+        isOverLimit: (client) => !sharing.limits.admits(client),
+        paceOf: sharing.paceRenewal.bind(sharing),
+        isCrowded: () => handshakes.isCrowded,
+      }),
       ...lockMethods(port, bounds.maxRequestBytes, sharing),
       healthWatchMethod(port),
     ]),
@@ -247,7 +252,7 @@ export function createClientServer(
     },
   });
   watchHandshakes(server, { onRefused, wasTurnedAway: (raw) => newcomers.hasClosed(raw) });
-  const handshakes = new HandshakeQueue({
+  const handshakes: HandshakeQueue = new HandshakeQueue({
     start: (socket) => server.emit('connection', socket),
     onOverload: () => port.onOverload(),
     nowMs: () => performance.now(),

@@ -7,7 +7,7 @@ import type { NodePort } from './port.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function renewalsOnHeldLog(port: object = {}) {
+function renewalsOnHeldLog(port: object = {}, isCrowded = false) {
   const proposed: unknown[] = [];
   const decide: (() => void)[] = [];
   const propose = ({ request }: Operation) =>
@@ -15,7 +15,11 @@ function renewalsOnHeldLog(port: object = {}) {
       proposed.push(request);
       decide.push(() => resolve({ kind: 'leaseRenew', response: { header: { revision: 1n }, seconds: [10, 20] } }));
     });
-  return { proposed, decide, renewals: new LeaseRenewals({ propose, ...port } as unknown as NodePort) };
+  return {
+    proposed,
+    decide,
+    renewals: new LeaseRenewals({ propose, ...port } as unknown as NodePort, undefined, () => isCrowded),
+  };
 }
 
 test('renewals that arrive during a proposal share the next, which starts as soon as that is decided', async () => {
@@ -85,4 +89,14 @@ test('a full batch is proposed at once', async () => {
   for (let id = 1n; id <= 10_002n; id++) void renewals.renew(id);
   await vi.advanceTimersByTimeAsync(0);
   expect(proposed.map((ids) => (ids as bigint[]).length)).toEqual([1, 10_000]);
+});
+
+test('while a crowd connects, renewals take ten proposals per second', async () => {
+  const { proposed, decide, renewals } = renewalsOnHeldLog({}, true);
+  for (let id = 1n; id <= 95n; id++) {
+    void renewals.renew(id);
+    await vi.advanceTimersByTimeAsync(10);
+    decide.at(-1)?.();
+  }
+  expect(proposed).toHaveLength(10);
 });

@@ -31,12 +31,15 @@ interface Batch {
 export class LeaseRenewals {
   readonly #port: NodePort;
   readonly #by: Requester;
+  readonly #isCrowded: () => boolean;
   /** Not proposed yet. */
   #next: Batch | null = null;
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;
 
-  constructor(port: NodePort, by: Requester = { isPatient: true }) {
+  /** While `isCrowded`, proposals are `PATIENCE_MS` apart, which leaves the CPU to the clients that still connect. */
+  constructor(port: NodePort, by: Requester = { isPatient: true }, isCrowded = () => false) {
+    this.#isCrowded = isCrowded;
     this.#by = by;
     this.#port = port;
   }
@@ -86,6 +89,6 @@ export class LeaseRenewals {
       if (this.#awaited === batch) this.#propose();
     };
     const timer = setTimeout(proposeNext, PATIENCE_MS);
-    batch.outcome.then(proposeNext, proposeNext);
+    if (!this.#isCrowded()) batch.outcome.then(proposeNext, proposeNext);
   }
 }

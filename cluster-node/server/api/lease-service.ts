@@ -107,14 +107,15 @@ function randomId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }
 
+type Pacing = Pick<KeepAliveParts, 'isOverLimit' | 'paceOf'> & { readonly isCrowded: () => boolean };
+
 export function keepAliveMethods(
   port: NodePort,
-  isOverLimit: KeepAliveParts['isOverLimit'] = () => false,
-  paceOf: KeepAliveParts['paceOf'] = () => 'immediate',
+  { isOverLimit = () => false, paceOf = () => 'immediate', isCrowded }: Partial<Pacing> = {},
 ): [string, ConversationMethod][] {
   const headers = new Headers(port);
-  const patient = new LeaseRenewals(port);
-  const impatient = new LeaseRenewals(port, { isPatient: false });
+  const patient = new LeaseRenewals(port, { isPatient: true }, isCrowded);
+  const impatient = new LeaseRenewals(port, { isPatient: false }, isCrowded);
   const keepAlive: ConversationMethod = (speaker) =>
     new KeepAliveStream({
       port,

@@ -66,7 +66,7 @@ export function createTlsServer(
     ...options,
     ciphers: CIPHERS,
     ca: [texts.ca, ...clientCas().map(asAnchor)],
-    cert: texts.cert,
+    cert: withIssuer(texts),
     key: texts.key,
     // A resumed session has no chain, in which a revoked authority could be found.
     ...(clientCas().length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
@@ -97,6 +97,13 @@ export function createTlsServer(
     for (const socket of sockets) if (isWithdrawn(socket)) socket.destroy();
   });
   return server;
+}
+
+/** For a certificate without a chain, OpenSSL would find and verify the issuer anew in every handshake. */
+function withIssuer({ cert, ca }: TlsTexts): string {
+  const [leaf, ...chain] = certificatesIn(cert);
+  const issuer = chain.length === 0 && certificatesIn(ca).find((one) => one.checkIssued(one) && isOfAny(leaf, [one]));
+  return issuer ? `${cert}\n${issuer.toString()}` : cert;
 }
 
 const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();

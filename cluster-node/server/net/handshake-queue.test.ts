@@ -56,4 +56,7 @@ test('overload is reported only while a connection has waited long', async () =>
   queue.clear();
   await run(10);
   expect(seen).toMatchObject({ overloads: 1, closed: 30 - 1 - BATCH_SIZE });
+  expect(queue.isCrowded).toBe(true);
+  seen.nowMs += 5000;
+  expect(queue.isCrowded).toBe(false);
 });

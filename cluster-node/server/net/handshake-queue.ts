@@ -14,6 +14,8 @@ export const BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
 export const MAX_QUEUED = 512;
 /** A connection that has waited this long shows that the node is overloaded. */
 const OVERLOAD_MS = 250;
+/** The handshakes and first requests of a crowd outlast its time in the queue. */
+const CROWDED_MS = 5000;
 
 interface HandshakeQueueParts<Connection> {
   readonly start: (connection: Connection) => void;
@@ -27,9 +29,14 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
   readonly #queued: { readonly connection: Connection; readonly sinceMs: number }[] = [];
   #isPacing = false;
   #hasAccepted = false;
+  #overloadedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: HandshakeQueueParts<Connection>) {
     this.#parts = parts;
+  }
+
+  get isCrowded(): boolean {
+    return this.#parts.nowMs() - this.#overloadedAtMs < CROWDED_MS;
   }
 
   /** A connection that arrives alone starts at once. */
@@ -54,7 +61,10 @@ export class HandshakeQueue<Connection extends { destroy(): unknown } = Socket> 
   #afterIteration(sinceBatch: number): void {
     const { nowMs, onOverload } = this.#parts;
     const [oldest] = this.#queued;
-    if (oldest !== undefined && nowMs() - oldest.sinceMs >= OVERLOAD_MS) onOverload();
+    if (oldest !== undefined && nowMs() - oldest.sinceMs >= OVERLOAD_MS) {
+      this.#overloadedAtMs = nowMs();
+      onOverload();
+    }
     const isAccepting = this.#hasAccepted && this.#queued.length < MAX_QUEUED;
     this.#hasAccepted = false;
     if (sinceBatch >= BATCH_INTERVAL[isAccepting ? 'whileAccepting' : 'usual']) this.#startBatch();

@@ -20,7 +20,7 @@ function openStream(isOverLimit: boolean, paceOf?: Parameters<typeof keepAliveMe
     fail: ({ message }: Error) => failures.push(message),
   } as unknown as Speaker;
   const port = new SingleMachinePort();
-  const [, open] = keepAliveMethods(port, () => isOverLimit, paceOf)[0]!;
+  const [, open] = keepAliveMethods(port, { isOverLimit: () => isOverLimit, paceOf })[0]!;
   const stream = open(speaker);
   return {
     port,

@@ -1,5 +1,5 @@
 /** Many clients connected at the same time, and their handshakes kept the nodes busy. */
-import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
+import { type Cause, type Found, inChart, nodeSeries, weights } from '../cause.ts';
 import { clientEventsIn, mainParty } from '../experience.ts';
 import { atWorst, eventsOf, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { during, endingAt, type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
@@ -55,12 +55,13 @@ function storm(facts: IndexedFacts, episode: Episode<Arrivals>): Found {
   const earlier = endingAt(episode.fromUnixMs - 1, 60_000);
   const held = total(facts.nodes, ({ samples }) => highest(during(samples, earlier), ({ connections }) => connections));
   const peak = total(facts.nodes, ({ samples }) => highest(during(samples, episode), ({ connections }) => connections));
-  const wereLost = peak - held < count / 2;
+  const verb = peak - held < count / 2 ? 'reconnected' : 'connected';
   return {
     ...periodOf(episode),
     nodes: [],
-    text: `${who} ${wereLost ? 'reconnected' : 'connected'} all at once`,
+    text: `${who} ${verb} all at once`,
     remark: `${count} new connections`,
+    harm: { text: `Clients waited as many ${verb} at once`, weight: weights.someClients },
     evidence: [
       inChart(episode, nodeSeries(facts.nodes, 'connections'), `The nodes accepted ${count} connections.`),
       inChart(episode, nodeSeries(facts.nodes, 'eventLoopLagMs'), 'Their event loops were late meanwhile.'),
