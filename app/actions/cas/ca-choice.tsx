@@ -36,7 +36,7 @@ export function CaChoice({ value, onChange, canKeep = false }: Props) {
         onChange={({ target }) => onChange(target.value === OWN ? null : target.value || undefined)}
       />
       <p className="mt-1 text-xs text-faint">
-        To use your company's intermediate CA, first add it under “Company CAs” in the Fleet menu.
+        To use your company's intermediate CA, first add it under “Manage company CAs” in the Fleet menu.
       </p>
       <FailureNote failure={error} className="mt-2" />
     </div>
