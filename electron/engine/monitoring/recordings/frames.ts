@@ -13,7 +13,7 @@ import { mergeValues } from '../../../contract/metrics.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
 import { Frame } from '../telemetry/rings/frame.ts';
 import { layoutOf } from '../telemetry/rings/row-layout.ts';
-import { hostSources, nodeSources, readSample } from '../telemetry/sources.ts';
+import { hostSources, nodeSources, readSample } from '../telemetry/rings/sources.ts';
 
 interface Seen {
   readonly node: NodeRecording;

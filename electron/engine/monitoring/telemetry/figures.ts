@@ -10,7 +10,7 @@ import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
 import type { Observations } from './observations.ts';
 import { Frame } from './rings/frame.ts';
-import { diskSources, hostSources, nodeSources, readSample } from './sources.ts';
+import { diskSources, hostSources, nodeSources, readSample } from './rings/sources.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */
 export const RECENT_MS = 2000;

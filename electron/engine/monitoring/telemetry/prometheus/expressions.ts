@@ -4,7 +4,7 @@
  * Pure.
  */
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
-import { diskSources, hostSources, nodeSources } from '../sources.ts';
+import { diskSources, hostSources, nodeSources } from '../rings/sources.ts';
 
 export interface ExpressionContext {
   /** Time range for rates. */

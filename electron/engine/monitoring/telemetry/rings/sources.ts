@@ -1,9 +1,9 @@
 /** Where each metric comes from: a live sample, a flight record, or Prometheus. Pure. */
-import type { RecordedSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
-import type { DiskSample, HostSample, NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { callOutcomes, outcomeNames } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { share } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
-import type { MetricName } from '../../../contract/metrics.ts';
+import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
+import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
+import { callOutcomes, outcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import { share } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import type { MetricName } from '../../../../contract/metrics.ts';
 
 type Value = number | null | undefined;
 type NumericField<Sample> = { [Name in keyof Sample]-?: Sample[Name] extends Value ? Name : never }[keyof Sample];
