@@ -58,7 +58,7 @@ export function ChartPanel(props: ChartPanelProps) {
   const inquiry = useContext(InquiryContext);
   const bundle = inquiry?.bundle ?? null;
   const live = bundle === null ? clusterId : null;
-  const loading = useCoverage(live !== null)?.find((one) => one.clusterId === live)?.loading ?? none;
+  const loading = useCoverage(live !== null).data?.find((one) => one.clusterId === live)?.loading ?? none;
   const { recording, earlier } = useRecordings(props, choice, JSON.stringify(loading));
   const latest = useRef(recording);
   useEffect(() => {

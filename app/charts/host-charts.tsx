@@ -16,7 +16,7 @@ import { useMembersOfPeriod } from './use-members.ts';
 /** A host that never had a node has no charts. */
 export default function HostCharts({ host }: { host: HostView }) {
   const { hostId, name } = host;
-  const coverage = useCoverage();
+  const coverage = useCoverage().data;
   const members = useMemo(() => coverage?.flatMap((one) => one.members), [coverage]);
   const clusterId = coverage?.find((one) => one.members.some((member) => member.hostId === hostId))?.clusterId ?? null;
   if (members === undefined || (clusterId === null && isUnsampled(host) && host.lastKnown === null)) return null;

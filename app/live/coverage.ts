@@ -1,12 +1,11 @@
 /** The present and former members of each cluster, and the parts of its history that are still loading. */
 import { useQuery } from '@tanstack/react-query';
-import type { Coverage } from '../../electron/contract/history.ts';
 import { calls } from '../state/calls.ts';
 
 const AGAIN_MS = { loading: 1500, complete: 10_000 };
 
-/** undefined: not known yet. The last answer is kept, so that charts also open while the engine does not respond. */
-export function useCoverage(enabled = true): readonly Coverage[] | undefined {
+/** The last answer is kept, so that charts also open while the engine does not respond. */
+export function useCoverage(enabled = true) {
   return useQuery(
     calls.history.coverage.queryOptions({
       enabled,
@@ -14,5 +13,5 @@ export function useCoverage(enabled = true): readonly Coverage[] | undefined {
       refetchInterval: ({ state }) =>
         AGAIN_MS[state.data?.some(({ loading }) => loading.length > 0) ? 'loading' : 'complete'],
     }),
-  ).data;
+  );
 }

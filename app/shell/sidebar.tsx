@@ -133,7 +133,11 @@ function Entry(props: { href: string; current: boolean; children: ReactNode }) {
 /** Counts the operations that have failed since the window was opened or the audit log was left. */
 function FailureCount() {
   const [sinceUnixMs] = useState(engineNow);
-  return <Count count={failuresAfter(useOperations(), sinceUnixMs)} of="failed" />;
+  return (
+    <span aria-live="polite" className="contents">
+      <Count count={failuresAfter(useOperations(), sinceUnixMs)} of="failed" />
+    </span>
+  );
 }
 
 function Count({ count, of }: { count: number; of: string }) {

@@ -97,7 +97,7 @@ function ChangesButton({ period }: { period: ClusterPeriod }) {
 
 /** Without a cluster, it lists the incidents of all clusters and hosts. */
 function Table({ clusterId }: { clusterId: string | undefined }) {
-  const members = useCoverage()?.find((one) => one.clusterId === clusterId)?.members ?? [];
+  const members = useCoverage().data?.find((one) => one.clusterId === clusterId)?.members ?? [];
   const all = useStore(incidents);
   const listed = all.filter((one) => clusterId === undefined || concerns(one, clusterId, members));
   // Incidents can only be marked all at once.

@@ -75,10 +75,11 @@ export function BackupScheduleDialog({ cluster, onClose }: ClusterDialogProps) {
       title={`Backup schedule of ${cluster.name}`}
       description="The nodes take these backups even when no console is running."
       verb="Save"
-      runsOnEnter
+      runsOnEnter={!changesKeep}
       asksWhy={changesKeep}
       mayRun={changesInterval || changesKeep}
-      order={form.order}
+      order={form.order && { kind: 'backupSettings' as const, clusterId, ...form.order }}
+      {...(changesKeep && { preview: stepsPreview })}
       run={async ({ interval, keep }, { why }) => {
         if (changesInterval)
           await calls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings: interval });

@@ -26,11 +26,13 @@ export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster:
 }
 
 export function LastIncident({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
-  const incident = useStore(incidents).find((one) => concerns(one, clusterId, nodes));
+  const own = useStore(incidents).filter((one) => concerns(one, clusterId, nodes));
+  const incident = own.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? own[0];
   if (incident === undefined) return <Unsearched clusterId={clusterId} />;
+  if (incident.endedAtUnixMs === null) return <IncidentLink to={incident}>Ongoing incident</IncidentLink>;
   return (
     <IncidentLink to={incident}>
-      Last incident <Ago at={incident.endedAtUnixMs ?? incident.beganAtUnixMs} />
+      Last incident <Ago at={incident.endedAtUnixMs} />
     </IncidentLink>
   );
 }
