@@ -7,7 +7,7 @@ import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { SingleMachinePort } from '../../fixtures/etcd/single-machine-port.ts';
 import { until } from '../../fixtures/until.ts';
 
-function openStream(isOverLimit: boolean, paceOf?: Parameters<typeof keepAliveMethods>[2]) {
+function openStream(isOverLimit: boolean, paceOf?: NonNullable<Parameters<typeof keepAliveMethods>[1]>['paceOf']) {
   let heldBytes = 0;
   const responses: pb.LeaseKeepAliveResponse[] = [];
   const failures: string[] = [];
@@ -20,7 +20,7 @@ function openStream(isOverLimit: boolean, paceOf?: Parameters<typeof keepAliveMe
     fail: ({ message }: Error) => failures.push(message),
   } as unknown as Speaker;
   const port = new SingleMachinePort();
-  const [, open] = keepAliveMethods(port, { isOverLimit: () => isOverLimit, paceOf })[0]!;
+  const [, open] = keepAliveMethods(port, { isOverLimit: () => isOverLimit, ...(paceOf && { paceOf }) })[0]!;
   const stream = open(speaker);
   return {
     port,
