@@ -135,7 +135,7 @@ export interface Evidence {
 /** A lossy or saturated link can deliver nothing for this long. */
 export const MAX_SILENCE_MS = 10_000;
 
-/** The members that have been silent for longer than packet loss would explain. */
+/** The members that have been silent for longer than moderate packet loss would explain. */
 export const longSilentIn = (peers: NodeGlance['peers']) =>
   peers.flatMap(({ memberSlot, heardMsAgo }) => ((heardMsAgo ?? 0) > MAX_SILENCE_MS ? memberSlot : []));
 

@@ -25,7 +25,7 @@ export function signOfAlarm(alarm: Alarm, now: Situation): Occurrence['sign'] {
   return { name, nodes: now.nodes.filter(({ memberSlot }) => memberSlot === alarm.memberSlot) };
 }
 
-/** A link is cut only if both ends are running, it has long been silent, and neither end has found another reason. */
+/** A link is cut only if both ends are running, both have long heard nothing, and neither has found another reason. */
 export function signOfCut(node: NodeEvidence, { nodes }: Situation): Occurrence['sign'] {
   const starved = node.shortage && { name: causeOfShortage[node.shortage] };
   if ((node.pauseMs ?? 0) >= LONG_PAUSE_MS) return starved;
@@ -35,7 +35,10 @@ export function signOfCut(node: NodeEvidence, { nodes }: Situation): Occurrence[
       .filter(({ memberSlot }) => receiver.report?.longSilent?.includes(memberSlot))
       .map((sender) => ({ ends: [sender, receiver], weight: 1 })),
   );
-  if (links.some(({ ends }) => ends.includes(node))) return { name: 'linkCut', nodes: commonEnds(links).nodes };
+  const own = links.filter(({ ends }) => ends.includes(node));
+  // Heavy loss can silence one direction while a few messages pass in the other. Only a flight record shows that.
+  const isMutual = own.every(({ ends: [from, to] }) => own.some(({ ends }) => ends[0] === to && ends[1] === from));
+  if (own.length > 0 && isMutual) return { name: 'linkCut', nodes: commonEnds(links).nodes };
   // A host that is merely busy does not cut a node off.
   return node.isHostBusy && node.shortage === 'cpu' ? undefined : starved;
 }

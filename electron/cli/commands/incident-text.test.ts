@@ -87,3 +87,19 @@ test('the summary shows what changed even if the advice fills the screen', () =>
   const causes = explanation.causes.map((one) => ({ ...one, nextStep: 'Check the disk. '.repeat(100) }));
   expect(summaryOf({ ...explanation, causes })).toContain('What changed');
 });
+
+test('the summary shows a second cause before further hosts, and names the findings that do not fit', () => {
+  calmDown();
+  end(3, 'killed');
+  const explanation = explain(facts);
+  const causes = ['CPU', 'CPU', 'CPU', 'Stopped', 'Lossy', 'Lossy'].map((title, index) => ({
+    ...explanation.causes[0]!,
+    title,
+    text: `${index}`.repeat(450),
+    explains: title !== 'Lossy',
+  }));
+  const summary = summaryOf({ ...explanation, causes });
+  expect(summary.join()).toContain('Stopped: 3');
+  expect(summary).toContain('More findings: CPU (2), Lossy (2)');
+  expect(summaryOf(explanation).join()).not.toContain('More findings');
+});

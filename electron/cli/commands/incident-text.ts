@@ -11,7 +11,10 @@ const MORE = 'For all evidence, other findings and the causes that were ruled ou
 const MORE_STEPS = 'There are more steps than fit here. To list all of them: --details';
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
-/** The title, the main cause, its next step and the main change are always shown. The rest is added while it fits. `incidents`: the cluster's. */
+/**
+ * The title, the main cause, its next step, the main change and the names of all other findings are always shown. The
+ * rest is added while it fits. `incidents`: the cluster's.
+ */
 export function summaryOf(
   explanation: Explanation,
   incidents: readonly Pick<Incident, 'beganAtUnixMs' | 'endedAtUnixMs'>[] = [],
@@ -35,9 +38,12 @@ export function summaryOf(
     Timeline: [] as string[],
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
   };
+  const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
+  const isOmitted = (one: Finding) => ![...shown.Causes, ...shown['Also in this period']].includes(headOf(one));
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
+    ...omittedLines(notable.filter(isOmitted)),
     ...(steps.flat().every((line) => shown['What to do'].includes(line)) ? [] : [MORE_STEPS]),
     ...(count > 1 ? [`This period has ${count} incidents. To see all of them: synod incident list`] : []),
     notKnown.every((text) => shown['Not known'].includes(text)) ? MORE : MORE_UNKNOWN,
@@ -48,6 +54,8 @@ export function summaryOf(
     const rows = lines().reduce((sum, { length }) => sum + Math.ceil(length / SCREEN.columns), 0);
     if (rows > SCREEN.rows) shown[title] = before;
   };
+  // Another cause says more than the same cause on another host.
+  for (const same of byTitle(reasons).values()) add('Causes', same.slice(0, 1).map(headOf));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
   add('Effect', figures.slice(0, 2).map(figureLine));
@@ -63,6 +71,13 @@ export function summaryOf(
   for (const client of clients) add('Clients', [client]);
   for (const text of notKnown) add('Not known', [text]);
   return lines();
+}
+
+const byTitle = (findings: readonly Finding[]) => Map.groupBy(findings, ({ title }) => title);
+
+function omittedLines(findings: readonly Finding[]): string[] {
+  const names = [...byTitle(findings)].map(([title, { length }]) => (length > 1 ? `${title} (${length})` : title));
+  return names.length === 0 ? [] : [`More findings: ${names.join(', ')}`];
 }
 
 function headlineOf(explanation: Explanation): string {

@@ -51,8 +51,11 @@ export interface Details {
   readonly isDown?: boolean;
   /** The node reports the problem in an alarm, and keeps running. */
   readonly isAlarm?: boolean;
-  /** A disk completes no write. `alone`: the cluster commits with its other disks, so a node can be replaced. */
-  readonly hangs?: 'alone' | 'inOutage' | undefined;
+  /**
+   * A disk completes no write. `alone`: the cluster commits with its other disks, so a node can be replaced.
+   * `earlier`: it is not known to hang now.
+   */
+  readonly hangs?: 'alone' | 'inOutage' | 'earlier' | undefined;
   /** The whole host lacks the resource, so a limit on the node is not the reason. */
   readonly isHostShort?: boolean;
   /** The process was working on one task, and not suspended. */

@@ -170,7 +170,7 @@ export const nodeCauses = {
     brief: (nodes) => `slow disk on ${nodes}`,
     symptomOf: ['diskFull'],
     advice: ({ hosts, hangs }) => {
-      const check = `Check the disk of ${hosts}. If it is dead, replace the node.`;
+      const check = `Check the disk of ${hosts}. If it is dead, replace the node. Otherwise find what blocks it, such as another program or an I/O limit.`;
       if (hangs) return [check, hangs === 'alone' ? ['showHost', 'replaceNode'] : ['showHost'], 'disk-or-host-dead'];
       return [
         `Find what slows the disk of ${hosts}, such as another program or an I/O limit, or move the data to a faster disk.`,

@@ -45,6 +45,12 @@ export function rateIn({ nodes }: IndexedFacts, period: Period, figure: Figure<S
 
 export const justBefore = ({ fromUnixMs }: Period) => endingAt(fromUnixMs - 1, BASELINE_MS);
 
+/** Whether requests timed out, however few, although none did just before. */
+export function hasNewTimeouts(facts: IndexedFacts): boolean {
+  const hasAny = (period: Period) => samplesIn(facts, period).some(({ timedOutCalls }) => timedOutCalls);
+  return hasAny(facts.asked) && !hasAny(justBefore(facts.asked));
+}
+
 /** The episodes in which the nodes kept counting something. */
 export function lastingIn(facts: IndexedFacts, figure: Figure<Sample>, gapMs = RETRY_MS) {
   return repeatedIn(facts, figure, gapMs).filter(

@@ -10,6 +10,7 @@ import { isLasting, isStrong, rivalOf, scoreOf, type Shift, shiftsIn } from './c
 import { isConsequence, provesBite } from './consequences.ts';
 import { beginsWith, coverageOf, COVERED_RATIO } from './coverage.ts';
 import { type Effect, effectInWords, effectsOf } from './effect.ts';
+import { hasNewTimeouts } from './experience.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, type Sample, wasAway } from './facts.ts';
 import { detailsOf } from './load-source.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
@@ -94,7 +95,11 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
   const missing = missingRecords(facts);
   const isOpen =
     reasons.length === 0 &&
-    (effect !== null || rival !== undefined || missing.length > 0 || facts.samples.length === 0);
+    (effect !== null ||
+      hasNewTimeouts(facts) ||
+      rival !== undefined ||
+      missing.length > 0 ||
+      facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
   const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...periodOf(incident) } : effect;

@@ -4,6 +4,7 @@ import type { Period } from '../../../contract/period.ts';
 import type { Found } from './cause.ts';
 import { deletedKeys, deletionsIn } from './deletions.ts';
 import { type Effect, effectInWords, leadership, leadersIn } from './effect.ts';
+import { hasNewTimeouts } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
 /** Samples of different nodes do not end at the same moment, and an effect outlasts its cause. */
@@ -48,6 +49,8 @@ function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: bool
   const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
   if (isOpen && isUnrecorded) return `What happened ${when} is not known: no record of that time could be read.`;
+  if (isOpen && seen === '' && hasNewTimeouts(facts))
+    return `Some requests timed out ${when}, and the cause is not known.`;
   if (isOpen)
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
   const [deletion] = deletionsIn(facts);

@@ -127,22 +127,28 @@ it.each([
 });
 
 it('blames a firewall only for a long silence between running nodes that found no other reason', () => {
-  const step = (heardMsAgo: number, more: Partial<NodeSample> = {}) => {
-    const peers = [1, 2].map((memberSlot) => ({
+  const step = (heardMsAgo: number, more: Partial<NodeSample> = {}, reverseMs = heardMsAgo) => {
+    const peer = (memberSlot: number, silentMs: number) => ({
       memberSlot,
-      connected: false,
+      connected: silentMs === 0,
       roundTripMs: null,
-      heardMsAgo,
+      heardMsAgo: silentMs,
       decidedUpTo: 0,
-    }));
-    const current = { sample: { pathFlaws: [] } };
+    });
+    const peers = [peer(1, heardMsAgo), peer(2, heardMsAgo)];
+    const other = (slot: number, ms: number) => ({ sample: { pathFlaws: [], peers: [peer(slot, 0), peer(3, ms)] } });
     return diagnosed({
-      change: { 1: current, 2: current, 3: { sample: { ...alone.sample, peers, pathFlaws: [], ...more } } },
+      change: {
+        1: other(2, heardMsAgo),
+        2: other(1, reverseMs),
+        3: { sample: { ...alone.sample, peers, pathFlaws: [], ...more } },
+      },
     })[0]?.nextStep;
   };
   const corrupted = [1, 2].map((memberSlot) => ({ memberSlot, flaw: 'corrupted', agoMs: 3000 }) as const);
   const noCause = 'Check the network between host-3 and the other hosts, then the CPU and memory of host-3.';
   expect(step(15_000)).toContain('network of host-3 for a firewall');
+  expect(step(15_000, {}, 2700)).toBe(noCause);
   expect(step(3000)).toBe(noCause);
   expect(step(15_000, { eventLoopLagMs: 600 })).toBe(noCause);
   expect(step(15_000, { pathFlaws: undefined })).toBe(noCause);

@@ -32,7 +32,11 @@ it.each<[string, string, Change[], number[][]?]>([
     'showHost',
     [alone, lost, lost],
   ],
-  ['Check the disk of host-2. If it is dead, replace the node.', 'showHost', [{}, { isDiskHanging: true }, lost]],
+  [
+    'Check the disk of host-2. If it is dead, replace the node. Otherwise find what blocks it, such as another program or an I/O limit.',
+    'showHost',
+    [{}, { isDiskHanging: true }, lost],
+  ],
 ])('%s', (...[nextStep, kind, nodes, partition]) => {
   const { wayOut, health } = viewOf(nodes, {}, partition);
   expect([health.level, wayOut?.nextStep, wayOut?.remedies?.[0]?.kind]).toEqual(['bad', nextStep, kind]);

@@ -43,3 +43,11 @@ test.each([
   suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6, memoryUsedRatio });
   expect(steps()).toContain(step);
 });
+
+test.each([
+  [9000, ['showHost', 'readRunbook']],
+  [2000, ['showHost', 'moveNode']],
+])('a disk that has recovered from a sync of %i ms gets the remedies %j', (longestSyncMs, kinds) => {
+  suffer([2], { longestSyncMs, commitP99Ms: 2000 });
+  expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
+});

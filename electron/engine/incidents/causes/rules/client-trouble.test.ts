@@ -172,3 +172,10 @@ test('retransmissions do not explain why refused clients complete fewer requests
   set({ deniedCalls: 10 });
   expect(named()).toEqual(['clientsUnauthorized']);
 });
+
+test('a few timeouts are reported without a cause, unless they also happened before', () => {
+  set({ timedOutCalls: 1 }, 25, 27);
+  expect(explain(facts)).toMatchObject({ verdict: 'unknown', sentence: expect.stringContaining('timed out') });
+  set({ timedOutCalls: 1 }, 5, 6);
+  expect(explain(facts).verdict).toBe('quiet');
+});

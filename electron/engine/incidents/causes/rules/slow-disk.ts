@@ -92,7 +92,7 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
     text: `${node.name}'s disk on ${node.hostName} ${did}`,
     strength:
       isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
-    details: currentHang(node),
+    details: hangDetails(node, isSteady ? medianMs : longestMs),
     remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
     evidence: [
       inChart(
@@ -109,8 +109,9 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
   };
 }
 
-function currentHang(node: NodeFacts): Found['details'] {
-  return hangOf(node) ? { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' } : {};
+function hangDetails(node: NodeFacts, syncMs: number): Found['details'] {
+  if (hangOf(node)) return { hangs: node.present?.isCommitting ? 'alone' : 'inOutage' };
+  return syncMs >= DISK_HANGS_AFTER_MS ? { hangs: 'earlier' } : {};
 }
 
 function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
@@ -132,12 +133,13 @@ function unrecorded(node: NodeFacts): Found[] {
       ? [{ ...hang, syncMs: lengthOf(hang) }]
       : [];
   const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALLED_SYNC_MS && !isDiskFull);
+  const longestOf = (parts: readonly { syncMs: number | null }[]) => highest(parts, ({ syncMs }) => syncMs) ?? 0;
   return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
     ...periodOf(episode),
     nodes: [node],
-    text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
+    text: `${node.name}'s disk on ${node.hostName} ${atLongest(longestOf(episode.parts))}`,
     strength: { stalledMs: lengthOf(episode) },
-    details: currentHang(node),
+    details: hangDetails(node, longestOf(episode.parts)),
     evidence: [
       inChart(
         episode,
