@@ -18,7 +18,7 @@ export type FleetSnapshot = z.infer<typeof fleetSnapshotSchema>;
 export const fleetCalls = {
   /** The result of `get`, now and after each change, at most every `intervalMs` (default: 250). Read it with `wholes`. */
   changes: call
-    .input(z.object({ intervalMs: z.number().int().min(250).max(60_000) }).nullish())
+    .input(z.object({ intervalMs: z.number().int().min(250).max(60_000).optional() }).nullish())
     .output(eventIterator(changeSchema)),
   /**
    * `follow`: the name or id of a cluster whose hosts are asked for a newer record first. null: all clusters.
