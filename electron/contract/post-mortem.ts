@@ -30,14 +30,14 @@ const UNRESOLVED_MS = 2000;
 /**
  * The findings by their part in the story. `todo` has one finding for each different next step. It includes nodes that
  * still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
- * includes a client whose leak has done no harm yet.
+ * includes a client whose leak has done no harm yet. `stillDown` has those of the `others` whose node must be started.
  */
 export function findingsIn({
   causes,
   effect,
   toUnixMs,
   verdict,
-}: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
+}: Explanation): Record<'reasons' | 'consequences' | 'others' | 'stillDown' | 'todo', Finding[]> {
   const reasons = causes.filter(({ explains }) => explains !== false);
   const others = causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence);
   const unresolved = others.filter(
@@ -52,6 +52,7 @@ export function findingsIn({
     reasons,
     consequences: causes.filter(({ isConsequence }) => isConsequence),
     others,
+    stillDown: others.filter(({ remedies }) => remedies?.some(({ kind }) => kind === 'startNode')),
     todo: [
       ...new Map([...reasons, ...unresolved].flatMap((one) => (one.nextStep ? [[one.nextStep, one]] : []))).values(),
     ],

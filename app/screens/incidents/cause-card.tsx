@@ -26,7 +26,7 @@ export function CauseCard({ explanation, isOfBundle }: { explanation: Explanatio
 
 function Explained({ explanation, clusterId }: { explanation: Explanation; clusterId: string | null }) {
   const { sentence, causes, ruledOut, notKnown, report } = explanation;
-  const { reasons, todo } = findingsIn(explanation);
+  const { reasons, stillDown, todo } = findingsIn(explanation);
   const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
@@ -51,6 +51,11 @@ function Explained({ explanation, clusterId }: { explanation: Explanation; clust
       </p>
       {mainSteps.map((one) => (
         <NextStep key={one.nextStep} finding={one} clusterId={clusterId} />
+      ))}
+      {stillDown.map(({ text }) => (
+        <p key={text}>
+          <b className="font-medium text-warn">Still down:</b> {text}.
+        </p>
       ))}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
       {causes.length + ruledOut.length > 0 && (

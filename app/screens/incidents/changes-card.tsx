@@ -13,7 +13,7 @@ export function ChangesCard({ changes }: { changes: readonly Change[] }) {
       testId="changes"
     >
       {changes.length === 0 && <p className="text-dim">{NO_CHANGE}</p>}
-      <ol className="grid grid-cols-4 gap-x-5">
+      <ol className="grid auto-cols-fr grid-flow-col grid-rows-[repeat(3,auto)] gap-x-5">
         {changes.map((change) => (
           <li
             key={change.signal}

@@ -103,3 +103,23 @@ test('the summary shows a second cause before further hosts, and names the findi
   expect(summary).toContain('More findings: CPU (2), Lossy (2)');
   expect(summaryOf(explanation).join()).not.toContain('More findings');
 });
+
+test('an earlier slowdown does not hide a node that is still stopped', () => {
+  calmDown();
+  facts.toUnixMs = at(60);
+  suffer([1, 2, 3], { commitP99Ms: 491, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
+  node(3).samples.splice(48);
+  node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 13_000 };
+  const summary = summaryOf(explain(facts));
+  expect(summary.slice(1, 5).join()).toMatch(/^Still down,.*node-3 on db3 was stopped.*synod node start node-3/);
+  expect(summary.filter((line) => line.includes('Stopped on request'))).toHaveLength(1);
+  expect(JSON.stringify(detailsOf(explain(facts)))).toContain('Main effect lasted');
+});
+
+test('the details start with what is not known only if no cause is known', () => {
+  calmDown();
+  end(3, 'killed');
+  const explanation = { ...explain(facts), notKnown: ['db1 is off.'] };
+  expect(JSON.stringify(detailsOf(explanation))).toMatch(/"What to do".*"Not known"/);
+  expect(JSON.stringify(detailsOf({ ...explanation, causes: [] }))).toMatch(/"Not known".*"Effect"/);
+});

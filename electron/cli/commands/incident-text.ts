@@ -12,8 +12,8 @@ const MORE_STEPS = 'There are more steps than fit here. To list all of them: --d
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /**
- * The title, the main cause, its next step, the main change and the names of all other findings are always shown. The
- * rest is added while it fits. `incidents`: the cluster's.
+ * The title, a node that is still down, the main cause, its next step, the main change and the names of all other
+ * findings are always shown. The rest is added while it fits. `incidents`: the cluster's.
  */
 export function summaryOf(
   explanation: Explanation,
@@ -25,10 +25,12 @@ export function summaryOf(
   );
   const { notKnown, remedies } = explanation;
   const { figures, timeline } = reportIn(explanation);
-  const { reasons, others, todo } = findingsIn(explanation);
+  const { reasons, others, stillDown, todo } = findingsIn(explanation);
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
   const [changes, clients] = [changeLines(reportIn(explanation)), clientLines(reportIn(explanation))];
+  const down = stillDown.map((one) => [headOf(one), ...(todo.includes(one) ? [] : todoLines(one))]);
   const shown = {
+    'Still down': down[0] ?? [],
     Effect: [] as string[],
     Clients: [] as string[],
     Causes: causes.slice(0, 1),
@@ -39,7 +41,7 @@ export function summaryOf(
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...hintsFor({ remedies })] : [],
   };
   const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
-  const isOmitted = (one: Finding) => ![...shown.Causes, ...shown['Also in this period']].includes(headOf(one));
+  const isOmitted = (one: Finding) => !Object.values(shown).flat().includes(headOf(one));
   const lines = () => [
     headlineOf(explanation),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
@@ -54,6 +56,7 @@ export function summaryOf(
     const rows = lines().reduce((sum, { length }) => sum + Math.ceil(length / SCREEN.columns), 0);
     if (rows > SCREEN.rows) shown[title] = before;
   };
+  for (const one of down) add('Still down', one);
   // Another cause says more than the same cause on another host.
   for (const same of byTitle(reasons).values()) add('Causes', same.slice(0, 1).map(headOf));
   // The problem does not end until the main cause is fixed on every host.
@@ -65,7 +68,7 @@ export function summaryOf(
   add('Clients', clients.slice(0, 1));
   for (const change of changes.slice(0, 3)) add('What changed', [change]);
   add('Not known', notKnown.slice(0, 1));
-  for (const other of others.slice(0, 2)) add('Also in this period', [headOf(other)]);
+  for (const other of others.filter(isOmitted).slice(0, 2)) add('Also in this period', [headOf(other)]);
   for (const step of steps) add('What to do', step);
   for (const figure of figures) add('Effect', [figureLine(figure)]);
   for (const client of clients) add('Clients', [client]);
@@ -93,9 +96,10 @@ export function detailsOf(explanation: Explanation): Lines {
   const { ruledOut, notKnown, remedies } = explanation;
   const { figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
+  const doubts = section('Not known', [...notKnown, ...hintsFor({ remedies })]);
   return paragraphs([
     headlineOf(explanation),
-    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
+    ...(reasons.length === 0 ? doubts : []),
     ...section('Effect', figures.map(figureLine)),
     ...section('Clients', clientLines(reportIn(explanation))),
     ...section('Timeline', timeline.map(timelineLine)),
@@ -107,6 +111,7 @@ export function detailsOf(explanation: Explanation): Lines {
       'Also in this period',
       others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
     ),
+    ...(reasons.length === 0 ? [] : doubts),
     ...section(
       'Ruled out',
       ruledOut.map(({ title, text }) => `${title}: ${text}`),

@@ -20,6 +20,7 @@ import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
 import { FaultCountdown } from './fault-countdown.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
+import { limitNoteOf } from './limit-note.ts';
 import { StatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
@@ -52,6 +53,8 @@ export function StatusBand({
   const { cause, nextStep, ways, runbook } = move;
   // The only point of a healthy cluster counts its nodes.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
+  // A cause replaces the health's detail, which lists the limits.
+  const limitNote = cause === null ? '' : limitNoteOf(cluster);
   return (
     <header
       ref={publishHeight}
@@ -95,6 +98,7 @@ export function StatusBand({
             {cause !== null && hasNoMargin(cluster.quorum) && (
               <b className="font-semibold text-warn"> One more node failure will stop writes.</b>
             )}
+            {limitNote && ` ${limitNote}`}
           </p>
           {level !== 'ok' && <OpenIncident cluster={cluster} />}
           {runbook !== undefined && <RunbookLink runbook={runbook} className="shrink-0" isShort />}

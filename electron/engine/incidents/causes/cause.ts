@@ -52,6 +52,8 @@ export interface Found extends Period, Omit<Sign<NodeFacts>, 'name'> {
   readonly briefs?: readonly string[];
   /** The nodes that the advice is about, if they differ from those that are blamed. */
   readonly adviceFor?: readonly NodeFacts[];
+  /** If the cause explains the effect on several nodes, one step names all of them. */
+  readonly hasJointAdvice?: boolean;
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
   /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */

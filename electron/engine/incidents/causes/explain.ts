@@ -121,7 +121,7 @@ export function explain(given: Facts, timeZone?: string, incident?: ClosedIncide
       isOpen,
     }),
     effect: shown && { ...periodOf(shown), link: shown.link, text: `${effectInWords(facts, shown)}.` },
-    causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => ({
+    causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))].map((one) => ({
       ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
       ...(consequences.includes(one) && { isConsequence: true }),
     })),
@@ -219,6 +219,16 @@ const NO_REPAIR = advice(
 );
 const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
   fault ? { ...one, remark: 'caused by an injected fault', advice: joined([NO_REPAIR, one.advice]) } : one;
+
+function withJointAdvice(facts: IndexedFacts, reasons: readonly (Named & Told)[]): (Named & Told)[] {
+  return reasons.map((one) => {
+    if (!one.hasJointAdvice) return one;
+    const { name, details } = one;
+    const alike = reasons.filter((other) => other.name === name && other.hasJointAdvice);
+    const nodes = facts.nodes.filter((node) => alike.some((other) => other.nodes.includes(node)));
+    return { ...one, advice: adviceOn({ name, nodes, details }, facts.nodes) };
+  });
+}
 
 /** Each occurrence of each cause in the period. */
 export function findAll(facts: IndexedFacts): Named[] {

@@ -91,7 +91,11 @@ function titleOf(effect: Effect | null, causes: readonly string[], isPartial: bo
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons, shifts }: Findings): Report['figures'] {
+function figuresOf(
+  facts: IndexedFacts,
+  period: Period,
+  { effect, otherEffects, reasons, shifts }: Findings,
+): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = samplesIn(facts, wide);
@@ -112,7 +116,8 @@ function figuresOf(facts: IndexedFacts, period: Period, { effect, reasons, shift
   const counted = samplesIn(facts, whole);
   const isAffected = (one: Sample) =>
     failedCalls(one) || one.failedWrites || totalOf({ ...handshakesIn(one), aborted: 0 });
-  const label = samples.some(isAffected) ? 'Clients affected for' : 'Effect lasted';
+  const subject = otherEffects.length > 0 ? 'Main effect' : 'Effect';
+  const label = samples.some(isAffected) ? 'Clients affected for' : `${subject} lasted`;
   const figures = [
     outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),
     ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period), total(samples, failedCalls)),

@@ -51,3 +51,8 @@ test.each([
   suffer([2], { longestSyncMs, commitP99Ms: 2000 });
   expect(explain(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
 });
+
+test('nodes that are starved of CPU together share one step', () => {
+  suffer([1, 2, 3], { commitP99Ms: 1500, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
+  expect(steps()).toMatch(/^Raise any CPU limit on node-1, node-2 and node-3 .* on db1, db2 and db3\.$/);
+});

@@ -108,6 +108,7 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       ),
     ],
     details: { isHostShort: isStolen },
+    hasJointAdvice: !isStolen,
     symptomOf: [
       ...(isStolen ? [] : (['connectionStorm'] as const)),
       ...(standsOut(facts, episode, deniedMs) ? ownLoad : (['snapshot', 'clientsLoad'] as const)),

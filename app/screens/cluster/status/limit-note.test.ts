@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { limitNoteOf } from './limit-note.ts';
+
+it.each([
+  [[], ''],
+  [['diagnosed'], ''],
+  [['shop'], 'shop is limited to 5 requests per second; the limit expires in 1 h.'],
+  [['shop', 'batch'], '2 client limits are active.'],
+])('notes the limits on %j beside another problem', (clients, note) => {
+  const limits = clients.map((client) => ({ client, rate: 5, remainingMs: 3_600_000 }));
+  const nodes = [{ sample: null }, { sample: { serving: { limits } } }];
+  const diagnoses = [{ remedies: [{ kind: 'unlimitClient', client: 'diagnosed' }] }];
+  expect(limitNoteOf({ nodes, diagnoses } as unknown as ClusterView)).toBe(note);
+});
