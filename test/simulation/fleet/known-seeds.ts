@@ -19,5 +19,5 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   stopsWithoutTurn: [112, 'no outage without consent'],
   supersededDataStarts: [177, 'acknowledged writes are kept'],
   undoChoosesAnew: [75, 'run again ends like one run'],
-  unservedSupersedes: [94, 'looking changes nothing'],
+  unservedSupersedes: [101, 'looking changes nothing'],
 };
