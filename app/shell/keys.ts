@@ -93,7 +93,9 @@ function routeOf(key: string): Route | null {
   const route = parseRoute(location.hash);
   const tabs = tabsByKey.get(key);
   if (tabs !== undefined && route.screen === 'cluster') {
-    const tab = tabs[(tabs.indexOf(route.tab) + 1) % tabs.length] ?? route.tab;
+    // From a selected key, the letter leads to the top of the same page.
+    const step = tabs.includes(route.tab) && route.key !== undefined ? 0 : 1;
+    const tab = tabs[(tabs.indexOf(route.tab) + step) % tabs.length] ?? route.tab;
     return { screen: 'cluster', clusterId: route.clusterId, tab };
   }
   const cluster = /^[1-9]$/.test(key) ? fleet.get()?.clusters[Number(key) - 1] : undefined;
