@@ -161,7 +161,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const row = screen.at('incident-list').getByRole('row').filter({ hasText: outage.title }).last();
     await row.waitFor();
     const [when = '', duration = ''] = await row.getByRole('cell').allInnerTexts();
-    const began = when.trim().split('\n').at(-1);
+    const began = /\d\d:\d\d:\d\d/.exec(when)?.[0];
     await row.getByRole('link').click();
     const effect = page.getByLabel('Effect', { exact: true });
     await screen.shown(effect, new RegExp(`Duration\\s*${duration}\\s*from ${began}`, 'i'));
