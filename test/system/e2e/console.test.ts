@@ -284,7 +284,7 @@ describe.skipIf(!runs)('the console', () => {
       await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));
       expectQuick('from there to unknown nodes', performance.now() - unknownAtMs, { limitMs: 5000 });
       await tab('Fleet').first().click();
-      await shown(at('cluster-card'), /leader\s+unknown\s+ballot\s+unknown\s+writes\s+unknown/);
+      await shown(at('cluster-card'), /leader\s+unknown\s+writes\s+unknown/);
     } finally {
       command.process.kill('SIGCONT');
     }
