@@ -123,7 +123,6 @@ const coverageSchema = z.object({
   /** The periods that are still being read from the nodes' flight records. */
   loading: z.array(z.object({ fromUnixMs: z.number(), toUnixMs: z.number() })),
 });
-export type Coverage = z.infer<typeof coverageSchema>;
 
 export const historyCatalogueSchema = z.object({
   metrics: z.array(z.object({ kind: z.string(), metric: z.string(), unit: z.string(), help: z.string() })),
