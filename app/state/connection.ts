@@ -61,7 +61,13 @@ export function engineSpoke(nextInMs = 1000): void {
   };
   become('online');
   clearTimeout(silence);
-  silence = setTimeout(() => become('silent'), nextInMs + SILENT_AFTER_MS);
+  // The clock decides, because the notice shows the length of the silence by that clock.
+  const judgeSilence = () => {
+    const leftMs = sinceUnixMs + nextInMs + SILENT_AFTER_MS - Date.now();
+    if (leftMs > 0) silence = setTimeout(judgeSilence, leftMs);
+    else become('silent');
+  };
+  judgeSilence();
 }
 
 /** Starts the next connection attempt now. */
