@@ -14,7 +14,7 @@ const IMPAIRED = 3;
 function isOnlyRecurring(status: string): boolean {
   const [quorum = '', ...others] = status.split('\n').filter((line) => line.startsWith('  - '));
   const allWork = /(\d) of \1 nodes work/.test(quorum);
-  return allWork && others.length > 0 && others.every((point) => point.endsWith('repeatedly.'));
+  return allWork && others.length > 0 && others.every((point) => point.endsWith('on several occasions.'));
 }
 
 describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
