@@ -110,9 +110,9 @@ module.exports = {
   forbidden: [
     forbid('no-cycles', {}, { circular: true }, 'A cycle hides which part knows which.'),
     forbid(
-      'app-sees-only-the-contract',
+      'app-sees-only-contracts-and-shared',
       { path: '^app/' },
-      { path: '^(electron/(?!contract/)|cluster-node/(?!shared/contract/)|test/)' },
+      { path: '^(electron/(?!(contract|shared)/)|cluster-node/(?!shared/contract/)|test/)' },
       'The renderer runs in a browser sandbox.',
     ),
     forbid(
@@ -122,8 +122,17 @@ module.exports = {
       'Contracts stand below everything.',
     ),
     forbid(
+      'shared-imports-contract',
+      { path: '^electron/shared/', pathNot: tests },
+      {
+        path: '^(app|electron|test|cluster-node)/',
+        pathNot: '^(electron/(contract|shared)|cluster-node/shared/contract)/',
+      },
+      'The console, the command line and the engine all import it.',
+    ),
+    forbid(
       'contract-imports-schemas-only',
-      { path: '^(electron/contract|cluster-node/shared)/', pathNot: tests },
+      { path: '^(electron/(contract|shared)|cluster-node/shared)/', pathNot: tests },
       { dependencyTypes: ['npm', 'core'], pathNot: 'node_modules/(zod|@orpc/contract|@bufbuild/protobuf)/' },
       'A schema library and nothing else.',
     ),
@@ -151,7 +160,7 @@ module.exports = {
       {
         path: [
           '^cluster-node/(?!(programs/simulator|shared/(contract|basics))/)',
-          '^electron/(?!(simulator|engine|contract)/)',
+          '^electron/(?!(simulator|engine|shared|contract)/)',
         ],
       },
       'The simulator plays drills of the engine on simulated nodes.',

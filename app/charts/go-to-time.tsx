@@ -1,5 +1,5 @@
 import { type SubmitEvent, useState } from 'react';
-import { readTime } from '../../electron/contract/times.ts';
+import { readTime } from '../../electron/shared/times.ts';
 import { timeZone } from '../state/preferences.ts';
 import { cn } from '../ui/class-names.ts';
 

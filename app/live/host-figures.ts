@@ -1,7 +1,7 @@
 /** The figures of a host in a table's row. */
 import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
-import { type ToldReasons, tellOnce } from '../../electron/contract/one-computer.ts';
+import { type ToldReasons, tellOnce } from '../../electron/shared/one-computer.ts';
 import { knownOfHost, knownOfNode } from './last-known.ts';
 
 export interface HostFigures {

@@ -1,7 +1,7 @@
 /** Formats numbers and times for the screen. */
 
 import { formatDuration, roughly } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatZonedTime } from '../../electron/contract/times.ts';
+import { formatZonedTime } from '../../electron/shared/times.ts';
 import { timeZone } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });

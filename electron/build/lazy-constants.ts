@@ -14,8 +14,8 @@ import { type Plugin, transform } from 'esbuild';
 import { type ESTree, parseSync } from 'vite';
 
 const REWRITTEN = /^(electron|cluster-node|node_modules\/commander)\//;
-/** Contracts have no side effects, so it does not matter when their constants are computed. Generated code has no schemas. */
-const CONTRACT = /^(electron|cluster-node\/shared)\/contract\/(?!etcd\/)/;
+/** These modules have no side effects, so it does not matter when their constants are computed. Generated code has no schemas. */
+const PURE = /^(electron\/(contract|shared)|cluster-node\/shared\/contract)\/(?!etcd\/)/;
 const CHEAP = new Set(['Literal', 'ArrowFunctionExpression']);
 
 const HELPER_PATH = 'synod:lazy';
@@ -43,7 +43,7 @@ export function lazyConstants(root: string): Plugin {
   const moduleAt = (path: string): Module => {
     const isLazy: IsLazy = (from, name) =>
       from.startsWith('.') && moduleAt(join(dirname(path), from)).lazyExports.has(name);
-    const module = modules.get(path) ?? readModule(path, CONTRACT.test(nameOf(path)), isLazy);
+    const module = modules.get(path) ?? readModule(path, PURE.test(nameOf(path)), isLazy);
     modules.set(path, module);
     return module;
   };
@@ -71,12 +71,12 @@ export function lazyConstants(root: string): Plugin {
 /** Whether another module's export is a lazy constant. */
 type IsLazy = (from: string, name: string) => boolean;
 
-function readModule(path: string, isContract: boolean, isLazy: IsLazy): Module {
+function readModule(path: string, isPure: boolean, isLazy: IsLazy): Module {
   const module: Module = { source: readFileSync(path, 'utf8'), edits: [], define: {}, lazyExports: new Set() };
   for (const statement of parseSync(path, module.source).program.body) {
     const declared = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
     if (declared?.type === 'VariableDeclaration' && declared.kind === 'const')
-      rewriteConstants(module, declared, isContract);
+      rewriteConstants(module, declared, isPure);
     else if (statement.type === 'ImportDeclaration' && statement.importKind !== 'type')
       rewriteImport(module, statement, isLazy);
     else if (statement.type === 'ExportNamedDeclaration') rewriteReExport(module, statement, isLazy);
@@ -87,10 +87,10 @@ function readModule(path: string, isContract: boolean, isLazy: IsLazy): Module {
 const lazily = (name: string, expression: string) => `${name}$ = /* @__PURE__ */ lazy$(() => (${expression}))`;
 const textOf = (name: ESTree.ModuleExportName) => (name.type === 'Identifier' ? name.name : name.value);
 
-function rewriteConstants(module: Module, { declarations }: ESTree.VariableDeclaration, isContract: boolean): void {
+function rewriteConstants(module: Module, { declarations }: ESTree.VariableDeclaration, isPure: boolean): void {
   for (const { id, init, start, end } of declarations) {
     if (id.type !== 'Identifier' || init === null || CHEAP.has(init.type)) continue;
-    if (!isContract && !id.name.endsWith('Schema')) continue;
+    if (!isPure && !id.name.endsWith('Schema')) continue;
     module.edits.push({ start, end, text: lazily(id.name, module.source.slice(init.start, init.end)) });
     module.define[id.name] = `${id.name}$.value`;
     module.lazyExports.add(id.name);

@@ -4,7 +4,7 @@ import type * as z from 'zod';
 import { readFingerprint } from '../contract/fingerprint.ts';
 import { type Period, periodNotice } from '../contract/period.ts';
 import { type Bounds, readDuration, type Unreadable } from '../contract/quantities.ts';
-import { readEnd, readTime } from '../contract/times.ts';
+import { readEnd, readTime } from '../shared/times.ts';
 import { note, UsageError } from './context.ts';
 
 export const clusterOption = { '--cluster <cluster>': 'cluster to use; optional if there is only one cluster' };

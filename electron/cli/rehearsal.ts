@@ -2,9 +2,9 @@
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
-import { isLocalPath } from '../contract/local-paths.ts';
 import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
 import { utcTime } from '../engine/state/failures/pure/wording.ts';
+import { isLocalPath } from '../shared/local-paths.ts';
 import { locationOf, secretsOf, type sourceOptions } from './backup-source.ts';
 import type { Given } from './command.ts';
 import { printResult } from './context.ts';

@@ -2,7 +2,7 @@
 import { join, normalize, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { app, net, protocol, session, type WebContents } from 'electron';
-import { contentSecurityPolicy } from '../contract/content-policy.ts';
+import { contentSecurityPolicy } from '../shared/content-policy.ts';
 import { APP_ORIGIN } from './origin.ts';
 
 /** Electron accepts this only before the app is ready. */

@@ -3,8 +3,8 @@
  * guard against a stall (test/fixtures/measured.ts). simulate-drill.test.ts holds the shipped drills to theirs.
  */
 import { expect, it } from 'vitest';
-import { between } from '../contract/partitions.ts';
 import { defaultModel } from '../engine/drills/library/simulator.ts';
+import { between } from '../shared/partitions.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 const SEEDS = [1, 2, 3];

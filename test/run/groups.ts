@@ -32,7 +32,7 @@ function projectOf(file: string): Project {
 
 /** These compute only. All others may need Linux: its shell, /proc, unix sockets, or nodes. */
 const PORTABLE =
-  '{app,electron/contract,electron/engine/{monitoring/status,drills/checker,incidents/causes,*/*/pure},cluster-node/{paxos,kv,shared/basics}}';
+  '{app,electron/{contract,shared},electron/engine/{monitoring/status,drills/checker,incidents/causes,*/*/pure},cluster-node/{paxos,kv,shared/basics}}';
 const testsIn = (folders: string) =>
   globSync(`${folders}/**/*.test.{ts,tsx}`, { cwd: root }).map((file) => file.replaceAll(sep, '/'));
 const all = testsIn('{app,electron,cluster-node,test}');

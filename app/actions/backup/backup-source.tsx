@@ -4,7 +4,7 @@ import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { FetchRequest } from '../../../electron/contract/backup.ts';
-import { isLocalPath } from '../../../electron/contract/local-paths.ts';
+import { isLocalPath } from '../../../electron/shared/local-paths.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';

@@ -4,7 +4,7 @@ import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
-import { pathIn } from '../../../electron/contract/local-paths.ts';
+import { pathIn } from '../../../electron/shared/local-paths.ts';
 import { calls } from '../../state/calls.ts';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { type ReplayProgress, type ReplayRequest, replayedIn } from '../../../electron/contract/restore.ts';
-import { readTime } from '../../../electron/contract/times.ts';
+import { readTime } from '../../../electron/shared/times.ts';
 import { fleet } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { timeZone } from '../../state/preferences.ts';

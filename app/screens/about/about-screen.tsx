@@ -1,7 +1,7 @@
 /** Synod's version and licence, and the notices of everything that comes with it. Needs no engine. */
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight } from 'lucide-react';
-import { type Notice, NOTICES_FILE, NOTICES_MODULE, type Notices } from '../../../electron/contract/notices.ts';
+import { NOTICES_FILE, NOTICES_MODULE, type Notice, type Notices } from '../../../electron/shared/notices.ts';
 import { Card } from '../../ui/card.tsx';
 
 /** The build writes the module after this bundle, whose packages it lists. */

@@ -1,5 +1,5 @@
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
-import { inRestartOrder } from '../../../electron/contract/restart-order.ts';
+import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
 import { Sentences } from '../../ui/sentences.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';

@@ -1,7 +1,7 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { Evidence, Explanation, Finding } from '../../../electron/contract/causes.ts';
-import { capitalized, findingsIn } from '../../../electron/contract/post-mortem.ts';
+import { capitalized, findingsIn } from '../../../electron/shared/post-mortem.ts';
 import { WayButtons } from '../../actions/outage/way-buttons.tsx';
 import { waysOf } from '../../actions/remedy-ways.ts';
 import { useCluster } from '../../live/fleet.ts';

@@ -1,6 +1,6 @@
 /** The signals that moved most, each with the chart that the explanation carries. */
 import type { Change } from '../../../electron/contract/causes.ts';
-import { movementOf, NO_CHANGE } from '../../../electron/contract/post-mortem.ts';
+import { movementOf, NO_CHANGE } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { Card } from '../../ui/card.tsx';
 import { formatMoment } from '../../words/format.ts';

@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
-import { durationInWords, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { durationInWords, reportIn } from '../../../electron/shared/post-mortem.ts';
 import { distanceMs, explanationIn } from '../../live/bundle.ts';
 import { addressOf } from '../../live/incidents/incidents.ts';
 import { calls } from '../../state/calls.ts';
@@ -12,7 +12,7 @@ import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
 import { useIsNear } from '../../ui/use-is-near.ts';
-import { formatZone, formatClock, formatDay } from '../../words/format.ts';
+import { formatClock, formatDay, formatZone } from '../../words/format.ts';
 import { addressOfPeriod } from './address.ts';
 
 const columns = [

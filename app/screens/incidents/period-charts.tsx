@@ -3,7 +3,7 @@ import { useContext, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import type { Explanation, PostMortem } from '../../../electron/contract/causes.ts';
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
-import { reportIn } from '../../../electron/contract/post-mortem.ts';
+import { reportIn } from '../../../electron/shared/post-mortem.ts';
 import {
   type Inquiry,
   InquiryContext,

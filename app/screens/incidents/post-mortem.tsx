@@ -2,7 +2,7 @@
 import type { Explanation, Report } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { durationInWords, experienceColumns, markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { durationInWords, experienceColumns, markdownOf, reportIn } from '../../../electron/shared/post-mortem.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
@@ -11,7 +11,7 @@ import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
 import { Table } from '../../ui/table.tsx';
-import { formatZone, formatClock, formatDay } from '../../words/format.ts';
+import { formatClock, formatDay, formatZone } from '../../words/format.ts';
 import { holdMoment } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
 import { ChangesCard } from './changes-card.tsx';

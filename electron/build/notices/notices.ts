@@ -1,8 +1,8 @@
 /** The notices that go with every copy of Synod: of the bundled packages, and of what ships without a bundler's knowledge. */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Notice, Notices } from '../../contract/notices.ts';
 import { HOST_RUNTIME_VERSION } from '../../engine/state/computer/host-runtime.ts';
+import type { Notice, Notices } from '../../shared/notices.ts';
 import { copyrightComments, manifestOf, packageNotices, readText } from './packages.ts';
 
 /** A copy of the runtime's LICENSE, because npm installs the runtime only on Linux. */

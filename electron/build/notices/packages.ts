@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { Notice } from '../../contract/notices.ts';
+import type { Notice } from '../../shared/notices.ts';
 
 /** Passing on their text and copyright lines is all that these ask of Synod. */
 const KNOWN_LICENCES = new Set([

@@ -1,8 +1,8 @@
 /** The alerts that a cluster's nodes send by themselves. */
 import { InvalidArgumentError } from 'commander';
+import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { webhookFormats } from '../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { alertAfterBounds, type DeliveryCause } from '../../../cluster-node/shared/contract/services/alerts.ts';
-import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { receiverKinds } from '../../contract/alert-view.ts';
 import {
   type AlertChange,
@@ -12,11 +12,11 @@ import {
   SMTP_FORMS,
   silenceBounds,
 } from '../../contract/alerts.ts';
-import { deliveryAdvice } from '../../contract/delivery-advice.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeProxy } from '../../contract/proxy.ts';
-import { formatZonedTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { deliveryAdvice } from '../../shared/delivery-advice.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 import { commandLine } from '../again.ts';
 import { command, type Given, group, type Values } from '../command.ts';
 import { notePlannedSteps } from '../consent.ts';

@@ -1,23 +1,5 @@
 /** Who sends requests to a cluster, with which result, and for which keys. */
-import { LISTED_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
-import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
-import {
-  type ClientTable,
-  firstOf,
-  firstSizes,
-  rankingNames,
-  sizesTable,
-  trafficTables,
-} from '../../contract/client-tables.ts';
-import type { TrafficReport } from '../../contract/clients.ts';
-import { formatZonedTime } from '../../contract/times.ts';
-import { command } from '../command.ts';
-import { CommandFailure, note, printResult, UsageError } from '../context.ts';
-import { findNode } from '../find.ts';
-import { type Lines, paragraphs } from '../lines.ts';
-import { observedCluster } from '../observed.ts';
-import { clusterOption, duration, parsed, periodOf, wholeNumber, whyOption, yesOption } from '../options.ts';
-import { grid } from '../table.ts';
+
 import {
   clientSelectorSchema,
   describeLimitEffect,
@@ -26,8 +8,27 @@ import {
   MIN_LIMIT_TTL_MS,
 } from '../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { limitsIn } from '../../../cluster-node/shared/contract/clients/serving.ts';
+import { LISTED_ROWS } from '../../../cluster-node/shared/contract/clients/traffic.ts';
+import { formatDuration, listed, roughly } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { TrafficReport } from '../../contract/clients.ts';
+import {
+  type ClientTable,
+  firstOf,
+  firstSizes,
+  rankingNames,
+  sizesTable,
+  trafficTables,
+} from '../../shared/client-tables.ts';
+import { formatZonedTime } from '../../shared/times.ts';
+import { command } from '../command.ts';
 import { agree, checkRefusals } from '../consent.ts';
+import { CommandFailure, note, printResult, UsageError } from '../context.ts';
+import { findNode } from '../find.ts';
 import { follow, printOutcome } from '../follow.ts';
+import { type Lines, paragraphs } from '../lines.ts';
+import { observedCluster } from '../observed.ts';
+import { clusterOption, duration, parsed, periodOf, wholeNumber, whyOption, yesOption } from '../options.ts';
+import { grid } from '../table.ts';
 
 export const clientsCommand = command('clients', {
   about: "show each client's requests, resource usage and errors, and the key prefixes in use",

@@ -1,7 +1,8 @@
 /** The small commands for a whole cluster. */
-import { etcdctlCall } from '../../contract/client-call.ts';
+
 import { consentToRestarts } from '../../contract/consent.ts';
 import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
+import { etcdctlCall } from '../../shared/client-call.ts';
 import { act, stepsIn } from '../act.ts';
 import { command } from '../command.ts';
 import { agree, agreeToRestarts, notePlannedSteps, noteSteps, refuseOtherName } from '../consent.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { FaultView } from '../../contract/model.ts';
-import { formatZonedTime } from '../../contract/times.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 import { rendered } from '../lines.ts';
 import { checkOrder, faultTable, wordOf } from './fault.ts';
 

@@ -1,5 +1,6 @@
 /** Injects, lists and heals faults. Their kinds and settings come from the faults' descriptions. */
 import { InvalidArgumentError } from 'commander';
+import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import {
   faultName,
   type Link,
@@ -16,8 +17,9 @@ import {
   faultTtl,
   type SettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { formatDuration, listed } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type Action, actionSchema } from '../../contract/actions.ts';
+import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   ABOUT_CLIENTS,
   ABOUT_LAYER,
@@ -28,12 +30,10 @@ import {
   quantityOf,
   readClients,
   readSetting,
-} from '../../contract/fault-forms.ts';
-import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
-import { between, namedPartition, type PartitionName, partitionNames } from '../../contract/partitions.ts';
-import { findTargetsIn, targetRoles } from '../../contract/targets.ts';
-import { formatZonedTime } from '../../contract/times.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
+} from '../../shared/fault-forms.ts';
+import { between, namedPartition, type PartitionName, partitionNames } from '../../shared/partitions.ts';
+import { findTargetsIn, targetRoles } from '../../shared/targets.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 import { act, actAll } from '../act.ts';
 import { command, group, type Values } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';

@@ -1,5 +1,12 @@
 /** Hosts from the SSH configuration, or from an Ansible inventory. */
 import { listed } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { networkFields, networkOf } from '../../contract/host-network.ts';
+import { type InventoryHost, readLabelSources } from '../../contract/inventory.ts';
+import { showLabels } from '../../contract/labels.ts';
+import type { ConfiguredHost } from '../../contract/login.ts';
+import type { Failure, HostView } from '../../contract/model.ts';
+import type { Columns } from '../../contract/tables.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
 import {
   hasNewLabels,
   isInGroup,
@@ -9,14 +16,7 @@ import {
   type OfferedHost,
   type SkippedHost,
   showPeerAddress,
-} from '../../contract/host-import.ts';
-import { networkFields, networkOf } from '../../contract/host-network.ts';
-import { type InventoryHost, readLabelSources } from '../../contract/inventory.ts';
-import { showLabels } from '../../contract/labels.ts';
-import type { ConfiguredHost } from '../../contract/login.ts';
-import type { Failure, HostView } from '../../contract/model.ts';
-import type { Columns } from '../../contract/tables.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
+} from '../../shared/host-import.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
 import { command, type Given } from '../command.ts';
 import { failureIn, note, printResult, UsageError } from '../context.ts';

@@ -1,8 +1,8 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
 import type { Explanation, Finding, Report } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
-import { changeLines, clientLines, findingsIn, reportIn } from '../../contract/post-mortem.ts';
-import { formatZonedTime } from '../../contract/times.ts';
+import { changeLines, clientLines, findingsIn, reportIn } from '../../shared/post-mortem.ts';
+import { formatZonedTime } from '../../shared/times.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type Lines, paragraphs } from '../lines.ts';
 

@@ -11,12 +11,12 @@ import {
   periodAround,
   type Symptom,
 } from '../../contract/incidents.ts';
-import { durationInWords, markdownOf } from '../../contract/post-mortem.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
-import { formatZonedTime, readTime } from '../../contract/times.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { durationInWords, markdownOf } from '../../shared/post-mortem.ts';
+import { formatZonedTime, readTime } from '../../shared/times.ts';
 import { command, group } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';

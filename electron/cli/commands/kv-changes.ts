@@ -14,8 +14,8 @@ import {
   type UndoQuestion,
 } from '../../contract/key-undo.ts';
 import type { ArchiveAccess } from '../../contract/kv.ts';
-import { formatZonedTime, isRelativeTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
 import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';

@@ -3,7 +3,10 @@ import { existsSync } from 'node:fs';
 import { link, rename, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Imported } from '../../contract/key-file.ts';
-import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../contract/key-file-reader.ts';
+import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
+import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
+import { MAX_KEY_FILE_BYTES, validateKeyFile } from '../../shared/key-file-reader.ts';
 import {
   type ExportPart,
   exportParts,
@@ -12,11 +15,8 @@ import {
   noTallies,
   previewImport,
   runImport,
-} from '../../contract/key-transfer.ts';
-import { orAborted } from '../../contract/or-aborted.ts';
-import { spareFullCollections } from '../../engine/state/computer/garbage.ts';
-import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
-import { counted } from '../../engine/state/failures/pure/wording.ts';
+} from '../../shared/key-transfer.ts';
+import { orAborted } from '../../shared/or-aborted.ts';
 import { again } from '../again.ts';
 import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';

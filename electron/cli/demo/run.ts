@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/node-addresses.ts';
-import { etcdctlCall } from '../../contract/client-call.ts';
 import { labScope } from '../../engine/changes/trial/lab-scope.ts';
 import { labDown } from '../../engine/hosts/lab/lab.ts';
 import { labRootFor } from '../../engine/hosts/lab/lab-place.ts';
@@ -16,6 +15,7 @@ import { FailureError } from '../../engine/state/failures/failure.ts';
 import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { FleetStore } from '../../engine/state/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { etcdctlCall } from '../../shared/client-call.ts';
 import { runDemoConsole } from '../console.ts';
 import { failureIn, note, noteFailure, printResult } from '../context.ts';
 import { openElectronWindow } from '../electron-window.ts';

@@ -9,6 +9,9 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { askNode } from '../../../cluster-node/programs/agent/ask-node.ts';
 import { listFaults } from '../../../cluster-node/programs/agent/faults.ts';
 import { type NodeFolder, openNodeFolder } from '../../../cluster-node/programs/agent/node-folders.ts';
+import { findPause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
+import { identify, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
+import { findNode } from '../../../cluster-node/programs/supervisor/run-records.ts';
 import { Random } from '../../../cluster-node/shared/basics/random.ts';
 import {
   canActIn,
@@ -18,16 +21,13 @@ import {
   type SettingName,
 } from '../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { hostPlace, nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { findPause } from '../../../cluster-node/programs/supervisor/pause-holder.ts';
-import { identify, signalProcess } from '../../../cluster-node/programs/supervisor/process-identity.ts';
-import { findNode } from '../../../cluster-node/programs/supervisor/run-records.ts';
-import { bareNumber, bareUnit } from '../../../electron/contract/fault-forms.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { bareNumber, bareUnit } from '../../../electron/shared/fault-forms.ts';
 import { crashSeed, eventually, PATIENCE_MS } from '../../fixtures/crash/patience.ts';
-import { measured } from '../../fixtures/measured.ts';
-import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 import { cleanUp } from '../../fixtures/engine/engine-under-test.ts';
 import { killWhen } from '../../fixtures/engine/kill-engine.ts';
+import { measured } from '../../fixtures/measured.ts';
+import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 
 const MOMENTS = Number(process.env['SYNOD_KILL_MOMENTS'] ?? 3);
 /** The time includes the start of a node, so only the long form, on a quiet machine, can insist on 2 s. */

@@ -5,9 +5,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../../cluster-node/shared/contract/faults/fault.ts';
 import { type Action, actionSchema } from '../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
-import { isolate } from '../../../electron/contract/partitions.ts';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
-import { until } from '../../fixtures/until.ts';
+import { isolate } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -17,6 +16,7 @@ import {
   succeeded,
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
+import { until } from '../../fixtures/until.ts';
 
 const stateDir = makeStateDir();
 let start: () => Promise<EngineUnderTest>;

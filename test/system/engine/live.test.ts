@@ -9,11 +9,10 @@ import { hostPlace } from '../../../cluster-node/shared/contract/host/host-layou
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { JournalBatch } from '../../../electron/contract/journal.ts';
 import type { ClusterView, Operation } from '../../../electron/contract/model.ts';
-import type { TimelineEvent } from '../../../electron/contract/timeline-event.ts';
-import { isolate } from '../../../electron/contract/partitions.ts';
 import { type SeriesBatch, seriesKey } from '../../../electron/contract/series.ts';
+import type { TimelineEvent } from '../../../electron/contract/timeline-event.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { until } from '../../fixtures/until.ts';
+import { isolate } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -24,6 +23,7 @@ import {
   succeeded,
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
+import { until } from '../../fixtures/until.ts';
 import { describeKeyValues, readWithoutMajority } from './key-values.ts';
 
 const TTL_MS = 60_000;

@@ -4,12 +4,10 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { until } from '../../fixtures/until.ts';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { pause, Writer } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../../electron/contract/model.ts';
-import { between, majoritiesRing } from '../../../electron/contract/partitions.ts';
-import { slowTimeouts } from '../../fixtures/light.ts';
+import { between, majoritiesRing } from '../../../electron/shared/partitions.ts';
 import {
   buildResources,
   cleanUp,
@@ -19,6 +17,8 @@ import {
   succeeded,
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import { until } from '../../fixtures/until.ts';
 
 const five = [1, 2, 3, 4, 5];
 /** Older than all that the engine goes by: samples come once a second, and are good for three. */

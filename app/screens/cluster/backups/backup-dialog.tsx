@@ -1,5 +1,5 @@
-import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { pathIn } from '../../../../electron/shared/local-paths.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';

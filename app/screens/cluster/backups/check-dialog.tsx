@@ -1,17 +1,17 @@
 /** Checks that backups can be restored. No host is changed. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { isLocalPath, pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeRehearsal, type Rehearsal } from '../../../../electron/contract/rehearsal.ts';
 import { replayedIn } from '../../../../electron/contract/restore.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
+import { isLocalPath, pathIn } from '../../../../electron/shared/local-paths.ts';
 import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
-import { isWholeIdentity, IdentityField } from '../../../actions/backup/place-fields.tsx';
+import { IdentityField, isWholeIdentity } from '../../../actions/backup/place-fields.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { useWatching, StartedOperation } from '../../../actions/operation-progress.tsx';
+import { StartedOperation, useWatching } from '../../../actions/operation-progress.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls, refresh } from '../../../state/calls.ts';

@@ -7,6 +7,9 @@ import {
   isConsole,
   totalOf,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
+import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { type Columns } from '../../../../electron/contract/tables.ts';
 import {
   type ClientTable,
   firstOf,
@@ -15,10 +18,8 @@ import {
   rankingNames,
   sizesTable,
   trafficTables,
-} from '../../../../electron/contract/client-tables.ts';
-import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type Columns } from '../../../../electron/contract/tables.ts';
+} from '../../../../electron/shared/client-tables.ts';
+import { askLimit } from '../../../actions/requests.ts';
 import { parseChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
@@ -34,7 +35,6 @@ import { Segmented } from '../../../ui/segmented.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { askLimit } from '../../../actions/requests.ts';
 import { ActiveLimits } from './active-limits.tsx';
 
 const ROWS = 10;

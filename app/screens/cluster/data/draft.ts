@@ -1,6 +1,6 @@
 /** A value in the editor: as text, or as base64 if it is not text. */
 import type { KeyValue } from '../../../../electron/contract/kv.ts';
-import { base64OfBytes, bytesOfBase64, isJson, textOf } from '../../../../electron/contract/value-text.ts';
+import { base64OfBytes, bytesOfBase64, isJson, textOf } from '../../../../electron/shared/value-text.ts';
 
 export interface Draft {
   readonly form: 'text' | 'base64';

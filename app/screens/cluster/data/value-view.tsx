@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { bytesOfBase64, hexOf, jsonOf, textOf, type ValueForm } from '../../../../electron/contract/value-text.ts';
+import { bytesOfBase64, hexOf, jsonOf, textOf, type ValueForm } from '../../../../electron/shared/value-text.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';

@@ -3,7 +3,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
 import type { GivenDrill, LibraryDrill } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { labelTargets } from '../../../../electron/contract/targets.ts';
+import { labelTargets } from '../../../../electron/shared/targets.ts';
 import { changeDrafts, draftOf, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls, queryClient } from '../../../state/calls.ts';

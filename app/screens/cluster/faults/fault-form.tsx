@@ -12,6 +12,7 @@ import {
   type SettingName,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { actionSchema } from '../../../../electron/contract/actions.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   bareNumber,
   bareRange,
@@ -19,9 +20,8 @@ import {
   faultFields,
   readClients,
   readSetting,
-} from '../../../../electron/contract/fault-forms.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { findTargetsIn, labelTargets } from '../../../../electron/contract/targets.ts';
+} from '../../../../electron/shared/fault-forms.ts';
+import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
 import { ask } from '../../../actions/requests.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';

@@ -2,7 +2,7 @@
 import { Crown } from 'lucide-react';
 import { type KeyboardEvent, useRef, useState } from 'react';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { deafen, mute } from '../../../../electron/contract/partitions.ts';
+import { deafen, mute } from '../../../../electron/shared/partitions.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';

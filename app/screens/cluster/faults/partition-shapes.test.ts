@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { groupsOf } from '../topology/groups.ts';
-import { linkKey } from '../topology/links.ts';
 import {
   between,
   bridge,
@@ -10,7 +8,9 @@ import {
   majoritiesRing,
   mute,
   namedPartition,
-} from '../../../../electron/contract/partitions.ts';
+} from '../../../../electron/shared/partitions.ts';
+import { groupsOf } from '../topology/groups.ts';
+import { linkKey } from '../topology/links.ts';
 
 const five = [1, 2, 3, 4, 5];
 const halves = (members: number[], targets: number[]) => {

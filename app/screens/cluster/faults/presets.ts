@@ -1,6 +1,6 @@
 import { groupedBy, labelKeysOf } from '../../../../electron/contract/labels.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
-import { isolate, namedPartition } from '../../../../electron/contract/partitions.ts';
+import { isolate, namedPartition } from '../../../../electron/shared/partitions.ts';
 import { linkKey } from '../topology/links.ts';
 
 const shapes = [

@@ -3,7 +3,7 @@ import { ChevronDown } from 'lucide-react';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Action } from '../../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { isolate } from '../../../../electron/contract/partitions.ts';
+import { isolate } from '../../../../electron/shared/partitions.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';

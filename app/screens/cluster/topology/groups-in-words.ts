@@ -1,6 +1,6 @@
 /** Describes which nodes hear each other. */
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { groupsTitle } from '../../../../electron/contract/partitions.ts';
+import { groupsTitle } from '../../../../electron/shared/partitions.ts';
 import { groupsOf } from './groups.ts';
 import type { LinkView } from './links.ts';
 

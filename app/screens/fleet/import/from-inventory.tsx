@@ -1,12 +1,12 @@
 /** Asks for an Ansible inventory, and offers its hosts. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { hasNewLabels } from '../../../../electron/contract/host-import.ts';
 import {
   type InventoryHost,
   type InventoryRequest,
   inventoryRequestSchema,
 } from '../../../../electron/contract/inventory.ts';
+import { hasNewLabels } from '../../../../electron/shared/host-import.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';

@@ -4,7 +4,7 @@
  */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { loginKey, loginOf, type OfferedHost } from '../../../../electron/contract/host-import.ts';
+import { loginKey, loginOf, type OfferedHost } from '../../../../electron/shared/host-import.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { AddedHost } from '../../../actions/hosts/host-answer.tsx';
 import { useHosts } from '../../../live/fleet.ts';

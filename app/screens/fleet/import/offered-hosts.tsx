@@ -1,5 +1,6 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
+import { showLabels } from '../../../../electron/contract/labels.ts';
 import {
   isInGroup,
   leftOut,
@@ -7,8 +8,7 @@ import {
   type OfferedHost,
   type SkippedHost,
   showPeerAddress,
-} from '../../../../electron/contract/host-import.ts';
-import { showLabels } from '../../../../electron/contract/labels.ts';
+} from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';

@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { between } from '../../../contract/partitions.ts';
+import { between } from '../../../shared/partitions.ts';
 import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { type OperationSpec, Operations } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, consequenceSchema } from '../../../contract/actions.ts';
-import { between, bridge, isolate } from '../../../contract/partitions.ts';
+import { between, bridge, isolate } from '../../../shared/partitions.ts';
 import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-under-test.ts';
 import { consequenceOf } from './consequence.ts';
 

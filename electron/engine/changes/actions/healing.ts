@@ -4,10 +4,10 @@
  * links to carry messages again, and names the nodes for which they do not.
  */
 
-import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import type { ActiveFault, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { isolate } from '../../../contract/partitions.ts';
+import { isolate } from '../../../shared/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import { isOpenCommand } from '../../monitoring/faults/command-view.ts';
 import { clusterStatusOf, hostOf } from '../../monitoring/status/cluster-status.ts';

@@ -1,8 +1,9 @@
 /** Cuts links between nodes for a limited time. */
+
+import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultOf, Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { formatDuration, listed } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { isolate } from '../../../contract/partitions.ts';
+import { isolate } from '../../../shared/partitions.ts';
 import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
 import { type ClusterStatus, clusterStatusOf, namesIn } from '../../monitoring/status/cluster-status.ts';

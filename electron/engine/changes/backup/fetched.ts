@@ -15,7 +15,7 @@ import {
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import type { FetchRequest } from '../../../contract/backup.ts';
-import { isLocalPath } from '../../../contract/local-paths.ts';
+import { isLocalPath } from '../../../shared/local-paths.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';

@@ -21,13 +21,13 @@ import {
 import { restorableOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { pieceFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
 import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/shared/formats/piece-listing.ts';
-import { isLocalPath } from '../../../contract/local-paths.ts';
 import {
   type S3Login,
   type ScheduledBackup,
   type ScheduledBackups,
   s3LoginSchema,
 } from '../../../contract/scheduled-backups.ts';
+import { isLocalPath } from '../../../shared/local-paths.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';

@@ -1,8 +1,8 @@
 /** The list of changes and reads at a time, against a real store behind its real API. */
 import { describe, expect, it, vi } from 'vitest';
 import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
-import { byText, changedKeysText, type ChangesRequest, changeText } from '../../../contract/change-list.ts';
-import { readTime } from '../../../contract/times.ts';
+import { byText, type ChangesRequest, changedKeysText, changeText } from '../../../contract/change-list.ts';
+import { readTime } from '../../../shared/times.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { failureOf } from '../../state/failures/failure.ts';

@@ -3,7 +3,7 @@ import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/
 import type { Bucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import type { Activity, ActivityRequest, ChangeList, ChangesRequest, Moment } from '../../../contract/change-list.ts';
-import { formatZonedTime } from '../../../contract/times.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { askNodes } from './ask-nodes.ts';

@@ -6,8 +6,8 @@ import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/clu
 import type { KeyValue } from '../../../../cluster-node/shared/contract/etcd/kv.ts';
 import { RangeRequest, type RequestOp, TxnRequest } from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Comparison, ImportBatch, Imported, ImportQuestion, Pair, Tallies } from '../../../contract/key-file.ts';
-import { addTallies, keysIn, noTallies } from '../../../contract/key-transfer.ts';
 import { settingTexts } from '../../../contract/settings.ts';
+import { addTallies, keysIn, noTallies } from '../../../shared/key-transfer.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';

@@ -6,9 +6,9 @@ import { MOST_REQUEST_BYTES } from '../../../../cluster-node/shared/contract/clu
 import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
-import { validateKeyFile } from '../../../contract/key-file-reader.ts';
-import { exportParts, previewImport, runImport } from '../../../contract/key-transfer.ts';
 import { MAX_STORED_BYTES } from '../../../contract/kv.ts';
+import { validateKeyFile } from '../../../shared/key-file-reader.ts';
+import { exportParts, previewImport, runImport } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
 import { askNodes } from './ask-nodes.ts';

@@ -18,7 +18,7 @@ import { formatBytes, listed } from '../../../../cluster-node/shared/contract/co
 import { byText, keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
 import { settingTexts } from '../../../contract/settings.ts';
-import { formatZonedTime } from '../../../contract/times.ts';
+import { formatZonedTime } from '../../../shared/times.ts';
 import { EtcdCallError, isUnknownMethod } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError } from '../../state/failures/failure.ts';

@@ -6,8 +6,8 @@ import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/
 import { noUndoTallies } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/shared/contract/clients/revision-spans.ts';
 import { keyCount } from '../../../contract/change-list.ts';
-import { fittingPageBytes } from '../../../contract/key-transfer.ts';
 import { keysLeft, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';
+import { fittingPageBytes } from '../../../shared/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';

@@ -1,7 +1,7 @@
 /** Compares two values line by line, in the most readable form that both have and in which they differ. */
 import { diffArrays } from 'diff';
 import type { ValueDiff } from '../../../contract/key-history.ts';
-import { hexOf, jsonOf, textOf } from '../../../contract/value-text.ts';
+import { hexOf, jsonOf, textOf } from '../../../shared/value-text.ts';
 
 type Line = ValueDiff['lines'][number];
 

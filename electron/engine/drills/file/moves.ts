@@ -5,7 +5,7 @@
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
-import { findTargets } from '../../../contract/targets.ts';
+import { findTargets } from '../../../shared/targets.ts';
 
 export const drillEvents = ['writes', 'no writes', 'new leader', 'healthy', 'new lock holder'] as const;
 export type DrillEvent = (typeof drillEvents)[number];

@@ -5,7 +5,7 @@ import {
   faultKinds,
   faultSettings,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { bareNumber, bareUnit, faultFields } from '../../../contract/fault-forms.ts';
+import { bareNumber, bareUnit, faultFields } from '../../../shared/fault-forms.ts';
 import { parseDrill } from './drill-file.ts';
 import { Moves } from './moves.ts';
 

@@ -1,5 +1,6 @@
 /** The verbs of drill steps. Each kind of fault is one, and most of the others are actions that operators can run too. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
+import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultName, type Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type FaultSetting, faultLayers } from '../../../../cluster-node/shared/contract/faults/fault-description.ts';
 import {
@@ -11,13 +12,12 @@ import {
   faultTtl,
   layersOf,
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import type { DrillEntry } from '../../../contract/drills.ts';
-import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '../../../contract/fault-forms.ts';
-import { namedPartition, type PartitionName, partitionNames } from '../../../contract/partitions.ts';
 import { readBandwidth, readSize } from '../../../contract/quantities.ts';
-import { targetRoles } from '../../../contract/targets.ts';
+import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '../../../shared/fault-forms.ts';
+import { namedPartition, type PartitionName, partitionNames } from '../../../shared/partitions.ts';
+import { targetRoles } from '../../../shared/targets.ts';
 import { spelledAs } from '../../state/yaml/written.ts';
 import { drawMs } from './duration.ts';
 import type { Entries } from './entries.ts';

@@ -1,7 +1,7 @@
 /** Writes links as the targets of steps. A shape is preferred to single links, because it also fits a larger cluster. */
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
-import { between, namedPartition } from '../../../contract/partitions.ts';
 import type { Period } from '../../../contract/period.ts';
+import { between, namedPartition } from '../../../shared/partitions.ts';
 import type { Found, Silence } from '../../incidents/causes/cause.ts';
 import type { IndexedFacts } from '../../incidents/causes/facts.ts';
 import { lengthOf, sharedMs } from '../../incidents/causes/periods.ts';

@@ -1,5 +1,5 @@
 /** Gets root rights on hosts. Finds out once per host how, and asks for a password if sudo needs one. */
-import { orAborted } from '../../../contract/or-aborted.ts';
+import { orAborted } from '../../../shared/or-aborted.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import { type Elevation, type Executor, elevated, elevatedCommand, findRights, tryPassword } from '../ssh/elevation.ts';

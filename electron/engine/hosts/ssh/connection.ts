@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
-import { orAborted } from '../../../contract/or-aborted.ts';
+import { orAborted } from '../../../shared/or-aborted.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { enter } from './basics/concurrency-limit.ts';

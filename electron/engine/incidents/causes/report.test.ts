@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { FaultPeriod } from '../../../contract/history.ts';
-import { findingsIn, markdownOf, reportIn } from '../../../contract/post-mortem.ts';
-import { readTime } from '../../../contract/times.ts';
+import { findingsIn, markdownOf, reportIn } from '../../../shared/post-mortem.ts';
+import { readTime } from '../../../shared/times.ts';
 import { explain } from './explain.ts';
 import { at, calmDown, end, facts, hear, node, nothing, slots, suffer } from './records-under-test.ts';
 import { causes } from './registry.ts';

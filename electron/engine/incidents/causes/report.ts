@@ -4,7 +4,7 @@ import { failuresIn, totalOf } from '../../../../cluster-node/shared/contract/cl
 import type { Report } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
-import { capitalized } from '../../../contract/post-mortem.ts';
+import { capitalized } from '../../../shared/post-mortem.ts';
 import { type Named, nodeSeries } from './cause.ts';
 import { changesOf, type Shift } from './changes.ts';
 import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';

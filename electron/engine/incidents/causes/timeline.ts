@@ -1,7 +1,7 @@
 /** The course of an incident in a few lines, from the first sign to the recovery. */
 import type { Report } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { capitalized } from '../../../contract/post-mortem.ts';
+import { capitalized } from '../../../shared/post-mortem.ts';
 import type { Named } from './cause.ts';
 import { commitMs, type Effect, mayHaveLastedLonger } from './effect.ts';
 import { type IndexedFacts, isUnread, type NodeFacts, type Sample, samplesIn } from './facts.ts';

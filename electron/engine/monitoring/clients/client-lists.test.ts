@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { mapFigures, nodeFigures } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { Traffic } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import { firstOf, trafficTables } from '../../../contract/client-tables.ts';
+import { firstOf, trafficTables } from '../../../shared/client-tables.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { Agents } from '../../hosts/agents/agents.ts';
 import { withoutKeyNames } from '../../incidents/bundles/pure/key-names.ts';

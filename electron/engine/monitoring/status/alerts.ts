@@ -1,12 +1,13 @@
 /** What the nodes report of their alerts, and what would keep an alert from arriving. Pure. */
+
+import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatByAddress, type Receiver } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
 import type { Duties } from '../../../../cluster-node/shared/contract/services/duties.ts';
-import { formatDuration, listed, roughly } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AlertsView, formatLabels } from '../../../contract/alert-view.ts';
 import { mailServerText } from '../../../contract/alerts.ts';
-import { deliveryAdvice } from '../../../contract/delivery-advice.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
+import { deliveryAdvice } from '../../../shared/delivery-advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AlarmKind } from '../../../../cluster-node/shared/contract/common/alarms.ts';
-import { isolate } from '../../../contract/partitions.ts';
+import { isolate } from '../../../shared/partitions.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { healthOf, symptomKeysOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { between, bridge, isolate, majoritiesRing, mute } from '../../../contract/partitions.ts';
+import { between, bridge, isolate, majoritiesRing, mute } from '../../../shared/partitions.ts';
 import { availabilityOf, CutLinks } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];

@@ -1,9 +1,9 @@
 /** Observed clusters for tests: a healthy cluster with some differences. */
 
-import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
+import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { between } from '../../../contract/partitions.ts';
+import { between } from '../../../shared/partitions.ts';
 import { FRESH_MS, type NodeObservation, type ObservedCluster } from './observed-cluster.ts';
 
 export const NOW = 1_700_000_000_000;

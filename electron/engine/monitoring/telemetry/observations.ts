@@ -2,7 +2,7 @@
 import { Patience } from '../../../../cluster-node/shared/basics/patience.ts';
 import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { cpuReasons } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
-import { orAborted } from '../../../contract/or-aborted.ts';
+import { orAborted } from '../../../shared/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';

@@ -2,7 +2,7 @@
  * Yields the current value, then the new one after each change. A slow reader skips intermediate values, so nothing
  * queues up.
  */
-import { orAborted } from '../../../contract/or-aborted.ts';
+import { orAborted } from '../../../shared/or-aborted.ts';
 import { pause } from './pause.ts';
 
 export interface LatestOptions<T> {

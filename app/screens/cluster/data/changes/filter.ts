@@ -1,7 +1,7 @@
 /** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { patternProblem } from '../../../../../cluster-node/shared/contract/clients/key-selection.ts';
-import { readTime } from '../../../../../electron/contract/times.ts';
+import { readTime } from '../../../../../electron/shared/times.ts';
 import { engineNow } from '../../../../state/clock.ts';
 import { timeZone } from '../../../../state/preferences.ts';
 import { keyProblem } from '../key-problem.ts';

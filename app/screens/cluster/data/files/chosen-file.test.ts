@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { validateKeyFile } from '../../../../../electron/contract/key-file-reader.ts';
+import { validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
 import { sourceOfChosenFile } from './chosen-file.ts';
 
 it('asks for the file again when the browser refuses to read it', async () => {

@@ -1,6 +1,7 @@
 /** Reads the file that was chosen for an import. Browsers refuse to read a file that has changed since it was chosen. */
-import { KeyFileError } from '../../../../../electron/contract/key-file-reader.ts';
+
 import { type FileSource, sourceOfBlob } from '../../../../../electron/contract/text-file.ts';
+import { KeyFileError } from '../../../../../electron/shared/key-file-reader.ts';
 
 export function sourceOfChosenFile(file: Blob): FileSource {
   const source = sourceOfBlob(file);

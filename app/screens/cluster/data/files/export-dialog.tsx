@@ -1,6 +1,6 @@
 import { useRef, useState } from 'react';
-import { exportParts } from '../../../../../electron/contract/key-transfer.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { exportParts } from '../../../../../electron/shared/key-transfer.ts';
+import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { Busy } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
@@ -8,9 +8,9 @@ import { saveFile } from '../../../../ui/save-file.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { formatCount, plural } from '../../../../words/format.ts';
+import { useArchive } from '../archive.tsx';
 import { keyProblem } from '../key-problem.ts';
 import type { ShownKeys } from '../keys-view.tsx';
-import { useArchive } from '../archive.tsx';
 
 /** Saves the keys of a prefix as JSON. Nothing is saved unless all of them were read. */
 export function ExportDialog(

@@ -1,10 +1,10 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
 import { useEffect, useRef, useState } from 'react';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
-import { KeyFileError, validateKeyFile } from '../../../../../electron/contract/key-file-reader.ts';
-import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/contract/key-transfer.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { KeyFileError, validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
+import { type ImportPlan, keysIn, previewImport, runImport } from '../../../../../electron/shared/key-transfer.ts';
+import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';

@@ -5,7 +5,7 @@
  */
 import { listed } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Consent } from '../../../../contract/consent.ts';
-import { inRestartOrder } from '../../../../contract/restart-order.ts';
+import { inRestartOrder } from '../../../../shared/restart-order.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
 import { isCutByFault } from '../../../monitoring/status/node-words.ts';

@@ -8,7 +8,7 @@ import { generationIdOf, parseGenerationId } from '../../../../../cluster-node/s
 import type { HistoryJob } from '../../../../../cluster-node/shared/contract/services/archived-history.ts';
 import { currentHistoryOf } from '../../../../../cluster-node/shared/contract/services/histories.ts';
 import { bestReading } from '../../../../../cluster-node/shared/contract/services/verification.ts';
-import { formatZonedTime } from '../../../../contract/times.ts';
+import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { needsIdentity } from '../../backup/age.ts';
 import { fetchSnapshot, type Progress, type Work } from '../../restore/moment/fetch.ts';

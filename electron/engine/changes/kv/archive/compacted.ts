@@ -1,7 +1,7 @@
 /** Where the nodes' history ends, and what the calls that read beyond it have in common. */
 import type { ChangeList } from '../../../../contract/change-list.ts';
 import type { ArchiveAccess } from '../../../../contract/kv.ts';
-import { formatZonedTime } from '../../../../contract/times.ts';
+import { formatZonedTime } from '../../../../shared/times.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import type { EtcdChannel, EtcdClient } from '../../../hosts/etcd/client.ts';
 import { FailureError } from '../../../state/failures/failure.ts';

@@ -1,6 +1,6 @@
 /** Chooses the backup and the segments that cover some revisions of one generation, or explains why none do. */
 import { piecesAfter } from '../../../../../cluster-node/shared/contract/services/periods.ts';
-import { formatZonedTime } from '../../../../contract/times.ts';
+import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
 import type { Stored } from '../../restore/moment/find-store.ts';
 import { type Mark, markOfBackup, markOfPiece, marksOf } from '../../restore/moment/pure/route.ts';

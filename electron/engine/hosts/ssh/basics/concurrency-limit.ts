@@ -1,5 +1,5 @@
 import type { LimitFunction } from 'p-limit';
-import { orAborted } from '../../../../contract/or-aborted.ts';
+import { orAborted } from '../../../../shared/or-aborted.ts';
 
 /** Waits for a place, and returns a function that releases it. Rejects with the signal's reason. */
 export async function enter(limit: LimitFunction, signal?: AbortSignal): Promise<() => void> {

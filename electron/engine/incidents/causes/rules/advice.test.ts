@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { findingsIn } from '../../../../contract/post-mortem.ts';
+import { findingsIn } from '../../../../shared/post-mortem.ts';
 import { explain } from '../explain.ts';
 import { at, calmDown, facts, node, suffer } from '../records-under-test.ts';
 

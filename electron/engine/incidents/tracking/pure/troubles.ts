@@ -10,7 +10,7 @@ import type { FleetSnapshot } from '../../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
 import type { Thresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../../contract/model.ts';
-import { type ToldReasons, tellOnce } from '../../../../contract/one-computer.ts';
+import { type ToldReasons, tellOnce } from '../../../../shared/one-computer.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentPeer } from '../../../monitoring/status/member-status.ts';
 import { holdingFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';

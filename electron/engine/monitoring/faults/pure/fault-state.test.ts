@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ActiveFault } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { isolate, mute } from '../../../../contract/partitions.ts';
+import { isolate, mute } from '../../../../shared/partitions.ts';
 import { type KnownFault, mustBite, newFault, notInjected, recalledFault, settled, withNode } from './fault-state.ts';
 
 const T = 1_700_000_000_000;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { between, bridge, halves, isolate, leaderInMinority, mute } from '../../../../contract/partitions.ts';
+import { between, bridge, halves, isolate, leaderInMinority, mute } from '../../../../shared/partitions.ts';
 import { partitionTitle } from './fault-title.ts';
 
 const five = [1, 2, 3, 4, 5];

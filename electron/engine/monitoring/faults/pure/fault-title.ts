@@ -1,6 +1,6 @@
 /** Describes a partition by its groups, or link by link if there are none. */
 import type { Link } from '../../../../../cluster-node/shared/contract/faults/fault.ts';
-import { between, groupsTitle } from '../../../../contract/partitions.ts';
+import { between, groupsTitle } from '../../../../shared/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;
 

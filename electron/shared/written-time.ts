@@ -1,5 +1,5 @@
 /** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
-import type { Unreadable } from './quantities.ts';
+import type { Unreadable } from '../contract/quantities.ts';
 import { offsetMeant, offsetsNamed } from './zone-abbreviations.ts';
 
 /** null: the text does not say. */

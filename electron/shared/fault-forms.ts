@@ -7,7 +7,7 @@ import {
   type SettingName,
 } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { clientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
-import { readBandwidth, readDuration, readPercent, readSize, type Unreadable } from './quantities.ts';
+import { readBandwidth, readDuration, readPercent, readSize, type Unreadable } from '../contract/quantities.ts';
 
 /** `worth`: of one bare unit, in the unit of the field. */
 const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {

@@ -1,9 +1,9 @@
 /** What the console and the command line share when they import hosts, from the SSH configuration or an inventory. */
 import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { InventoryHost } from './inventory.ts';
-import { labelOf } from './labels.ts';
-import { type ConfiguredHost, hostNameFrom } from './login.ts';
-import type { Failure, HostAddress } from './model.ts';
+import type { InventoryHost } from '../contract/inventory.ts';
+import { labelOf } from '../contract/labels.ts';
+import { type ConfiguredHost, hostNameFrom } from '../contract/login.ts';
+import type { Failure, HostAddress } from '../contract/model.ts';
 
 export type OfferedHost = ConfiguredHost | InventoryHost;
 

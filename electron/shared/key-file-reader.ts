@@ -3,10 +3,10 @@ import * as z from 'zod';
 import { leaseIdSchema } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { MOST_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { Pair } from '../contract/key-file.ts';
+import { keyBytes, keyText } from '../contract/key-text.ts';
+import { decodeBlocks, encodingProblem, type FileSource } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
-import type { Pair } from './key-file.ts';
-import { keyBytes, keyText } from './key-text.ts';
-import { decodeBlocks, encodingProblem, type FileSource } from './text-file.ts';
 import { base64OfBytes } from './value-text.ts';
 
 export const KEY_FILE_FORMAT = 'synod-keys';

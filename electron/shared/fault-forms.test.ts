@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { faultSettings, faultTtl, type SettingName } from '../../cluster-node/shared/contract/faults/fault-kinds.ts';
-import { actionSchema } from './actions.ts';
+import { actionSchema } from '../contract/actions.ts';
 import { faultFields, readSetting } from './fault-forms.ts';
 
 it.each<[SettingName, string, number | string]>([

@@ -1,7 +1,7 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
 import { formatBytes, formatDuration, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { Change, ClientExperience, Explanation, Finding, Report } from './causes.ts';
-import { durationQualifier, type Symptom } from './incidents.ts';
+import type { Change, ClientExperience, Explanation, Finding, Report } from '../contract/causes.ts';
+import { durationQualifier, type Symptom } from '../contract/incidents.ts';
 import { formatTime, formatZonedTime } from './times.ts';
 
 /** Names, such as "node-1", "ops@desk" and "shop at 10.0.0.7", keep their case. */

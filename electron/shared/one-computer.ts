@@ -1,6 +1,6 @@
 /** Several hosts can be the same computer, as in the lab. Their common problems are shown once, not once per host. */
-import type { HealthReason, HostHealthSummary } from './host-health.ts';
-import type { HostView } from './model.ts';
+import type { HealthReason, HostHealthSummary } from '../contract/host-health.ts';
+import type { HostView } from '../contract/model.ts';
 
 export interface ToldReasons {
   /** The reasons that no earlier host has shown. */

@@ -1,5 +1,5 @@
 /** Reads the times that people type: on the command line and in the console. */
-import { readDuration, type Unreadable } from './quantities.ts';
+import { readDuration, type Unreadable } from '../contract/quantities.ts';
 import { splitTime, TWO_ZONES, type WrittenTime } from './written-time.ts';
 
 const DAY_MS = 86_400_000;

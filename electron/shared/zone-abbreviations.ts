@@ -1,5 +1,5 @@
 /** The abbreviations of the time zone database, as `date` and most logs print them. */
-import type { Unreadable } from './quantities.ts';
+import type { Unreadable } from '../contract/quantities.ts';
 
 const HOUR_MS = 3_600_000;
 

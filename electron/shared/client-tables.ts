@@ -10,6 +10,7 @@ import {
   totalOf,
   type Usage,
 } from '../../cluster-node/shared/contract/clients/client-calls.ts';
+import { topHoldings } from '../../cluster-node/shared/contract/clients/holdings.ts';
 import {
   type NotedRequest,
   type PrefixSizes,
@@ -17,8 +18,7 @@ import {
   rankings,
 } from '../../cluster-node/shared/contract/clients/traffic.ts';
 import { formatBytes, formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import type { TrafficReport } from './clients.ts';
-import { topHoldings } from '../../cluster-node/shared/contract/clients/holdings.ts';
+import type { TrafficReport } from '../contract/clients.ts';
 
 export type Ranking = keyof typeof rankings;
 export const rankingNames = Object.keys(rankings) as Ranking[];

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../cluster-node/shared/basics/random.ts';
+import { decodeBlocks, decodeText, sourceOfBlob } from '../contract/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { pairsIn, validateKeyFile } from './key-file-reader.ts';
-import { decodeBlocks, decodeText, sourceOfBlob } from './text-file.ts';
 import { isJson } from './value-text.ts';
 
 const sourceOf = (content: string | Buffer<ArrayBuffer>) => sourceOfBlob(new Blob([content]));

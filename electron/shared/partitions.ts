@@ -2,8 +2,9 @@
  * Typical partitions as directed links between member slots, for the console, the command line and drills. Names follow
  * Jepsen's nemeses and Ng et al., "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023.
  */
-import type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
+
 import { listed } from '../../cluster-node/shared/contract/common/wording.ts';
+import type { Link } from '../../cluster-node/shared/contract/faults/fault.ts';
 
 /** All links between members of different groups, in both directions. Members without a group keep their links. */
 export function between(groups: readonly (readonly number[])[]): Link[] {

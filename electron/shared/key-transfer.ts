@@ -14,7 +14,7 @@ import {
   MOST_IMPORTED_AT_ONCE,
   type Pair,
   type Tallies,
-} from './key-file.ts';
+} from '../contract/key-file.ts';
 import { fingerprint, KEY_FILE_FORMAT, KeyFileError, pairsIn, type ValidatedFile } from './key-file-reader.ts';
 import { bytesOfBase64, textOf } from './value-text.ts';
 
