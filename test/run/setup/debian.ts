@@ -7,7 +7,7 @@ import { run } from './run.ts';
 const PACKAGES = {
   browser: 'chromium chromium-headless-shell',
   logins: 'openssh-server openssh-client openssl zsh fish gnome-keyring libsecret-tools dbus-daemon',
-  etcd: 'etcd-client etcd-server golang-go golang-etcd-server-dev',
+  etcd: 'etcd-client etcd-server golang-go golang-etcd-server-dev protobuf-compiler',
   alertsAndBackups: 'prometheus prometheus-alertmanager python3-aiosmtpd age',
   desktop: 'libgtk-3-0 libnss3 libasound2 libgbm1 xvfb openbox xdotool weston',
   packaging: 'rpm 7zip libnotify4 libsecret-1-0 xdg-utils',
